@@ -6,6 +6,7 @@ import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.condition.ActiveDefrag;
+import io.granary.node.condition.KeyRemover;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
@@ -42,6 +43,9 @@ final class Housekeeping {
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PAUSE_MS = 4;
 
+    /** How often random samples check for many expired keys. They read the numbers of all slots, which an idle node should do seldom. */
+    private static final long SEARCH_PERIOD_MS = 500;
+
     private final Clock clock;
     private final Keyspace keyspace;
     private final ActiveExpiry expiry;
@@ -62,6 +66,8 @@ final class Housekeeping {
     private boolean goesOn;
     /** Whether the next slice of compaction is already scheduled. */
     private boolean compacts;
+    /** When random samples have last found few expired keys. */
+    private long searchedMs;
 
     Housekeeping(Parts node, Rates rates, EventLoops loops, ReplicaExpiries replicaExpiries, BlockedRequests blocked) {
         Configuration configuration = node.base().configuration();
@@ -114,7 +120,6 @@ final class Housekeeping {
     private void turn() {
         condition.delays().tick(clock.unixMs());
         rates.sample(keyspace.usedMemory());
-        memoryGuard.sampleClients();
         registry.evictClients();
         memoryGuard.followSlots();
         // A busy script may hold any lock. As in Redis, the node neither saves data nor removes keys until the script ends.
@@ -165,9 +170,9 @@ final class Housekeeping {
         while (more && clock.nanos() - end < -SLICE_NANOS / 2) {
             more = keyspace.reclaim();
         }
-        // Replicas do not learn of evictions while the node loads a file, so it evicts no key then.
-        more |= !condition.loading() && memoryGuard.evict(clock.unixMs());
+        more |= memoryGuard.tryRemoving(KeyRemover::enforceLimits);
         if (condition.expiresActively() && condition.removesExpired()) {
+            more |= searchExpired();
             expiry.step(clock.unixMs(), () -> clock.nanos() - end >= 0, removals);
             fields.step(clock.unixMs(), () -> clock.nanos() - end >= 0);
             more |= clock.nanos() - end >= 0;
@@ -178,5 +183,15 @@ final class Housekeeping {
             goesOn = true;
             loops.after(PAUSE_MS, () -> guarded(this::expireAndReclaim));
         }
+    }
+
+    /** Returns whether many expired keys are left. */
+    private boolean searchExpired() {
+        if (Math.abs(clock.unixMs() - searchedMs) < SEARCH_PERIOD_MS) {
+            return false;
+        }
+        boolean more = memoryGuard.tryRemoving(remover -> remover.expire(SLICE_NANOS));
+        searchedMs = more ? searchedMs : clock.unixMs();
+        return more;
     }
 }

@@ -96,6 +96,7 @@ record Storage(
 
     @Override
     public void close() {
+        memoryGuard.close();
         history.close();
         keyspace.close();
     }

@@ -32,13 +32,16 @@ public final class ImplicitDeletes implements StoreVisitor {
     public void visit(SlotStore store, long record) {
         count.increment();
         if (log.active()) {
-            // A snapshot of the slot for a move must contain the key before the move hears of its removal.
-            store.keepWithoutValue(record);
-            effects.deletion(
-                    store.database(), lazily.value(), store.memory(), store.keyOffset(record), store.keyLength(record))
-                    .slot(store.slot());
+            describe(store, record, lazily.value(), effects);
             log.append(effects);
             effects.clear();
         }
+    }
+
+    /** Adds the deletion of a record to a unit. */
+    static void describe(SlotStore store, long record, boolean lazily, Effects unit) {
+        // A snapshot of the slot for a move must contain the key before the move hears of its removal.
+        store.keepWithoutValue(record);
+        unit.deletion(store.database(), lazily, store.memory(), store.keyOffset(record), store.keyLength(record)).slot(store.slot());
     }
 }

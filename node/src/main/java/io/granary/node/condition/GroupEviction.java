@@ -1,49 +1,41 @@
 package io.granary.node.condition;
 
-import io.granary.node.changes.ImplicitDeletes;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
-import java.util.random.RandomGenerator;
 
-/**
- * The eviction of one memory group, and the writes that it could not make room for. Each group has its own lock, so that writes to a
- * full group do not delay writes to another one.
- */
+/** What all threads share of the eviction of one memory group, or of all keys: its settings, its latest result, and the refused writes. */
 final class GroupEviction {
 
-    private final Eviction eviction;
-    private final RandomGenerator random;
-    private final ImplicitDeletes removals;
-    private final ReentrantLock turn = new ReentrantLock();
+    /** The part of a limit that an eviction frees in advance. */
+    private static final long SPARE_DIVISOR = 4096;
+    private static final long SPARE_BYTES_MAX = 64 << 10;
+
     private final LongAdder refused = new LongAdder();
+    private volatile Eviction.Settings settings = new Eviction.Settings(EvictionPolicy.NOEVICTION, 1, 0, 0);
     private volatile boolean exhausted;
+    private volatile boolean leftOnlyBlessed;
     private volatile CommandException full = Errors.OUT_OF_MEMORY;
 
-    GroupEviction(Eviction eviction, RandomGenerator random, ImplicitDeletes removals) {
-        this.eviction = eviction;
-        this.random = random;
-        this.removals = removals;
+    void configure(EvictionPolicy policy, int samples, int decayMinutes, long limitBytes) {
+        settings = new Eviction.Settings(policy, samples, decayMinutes, Math.min(limitBytes / SPARE_DIVISOR, SPARE_BYTES_MAX));
     }
 
-    void configure(String group, EvictionPolicy policy, int samples, int decayMinutes) {
-        eviction.configure(policy, samples, decayMinutes);
+    void name(String group) {
         full = new CommandException(Errors.OUT_OF_MEMORY.text() + " Memory group: " + group);
     }
 
-    /** Evicts keys until a limit is no longer exceeded, or the time is over. Returns false if no key may be evicted. */
-    boolean makeRoom(BooleanSupplier exceeded, long nowMs, BooleanSupplier outOfTime) {
-        turn.lock();
-        try {
-            boolean room = eviction.makeRoom(exceeded, nowMs, random, outOfTime, removals);
-            exhausted = !room;
-            return room;
-        } finally {
-            turn.unlock();
+    Eviction.Settings settings() {
+        return settings;
+    }
+
+    /** Notes the result of an eviction. It writes only a change, because all threads read these fields. */
+    void ended(boolean foundNoKey, boolean foundBlessed) {
+        if (exhausted != foundNoKey || leftOnlyBlessed != foundBlessed) {
+            leftOnlyBlessed = foundBlessed;
+            exhausted = foundNoKey;
         }
     }
 
@@ -54,7 +46,7 @@ final class GroupEviction {
 
     /** Whether the latest search without success has found blessed keys. */
     boolean leftOnlyBlessed() {
-        return eviction.leftOnlyBlessed();
+        return leftOnlyBlessed;
     }
 
     /** The error for writes while the group is full. */

@@ -1,7 +1,5 @@
 package io.granary.node.condition;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.BooleanSetting;
@@ -14,32 +12,26 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
-import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Keeps the data and the buffers of clients below {@code maxmemory}. It evicts keys as the policy says, or refuses commands
- * that would add data.
+ * The limit for the data and the buffers of clients: {@code maxmemory}. Each thread that adds data enforces it with a {@link KeyRemover},
+ * which evicts keys as the policy says, or refuses the write.
  *
  * <p>As in Redis 8.12, blessed keys may take more: if the policy finds no other keys, writes go on until the memory is a quarter above
  * {@code maxmemory}.
  */
-public final class MemoryGuard {
-
-    /**
-     * How old the sum of all client buffers may be, in milliseconds. There may be thousands of clients, so the sum is not
-     * computed for each command.
-     */
-    private static final long SAMPLE_MS = 10;
-
-    /** How long evictions may delay a command. The next command continues them, and so does housekeeping. */
-    private static final long SLICE_NANOS = 500_000;
+public final class MemoryGuard implements AutoCloseable {
 
     /** The memory of a node without data, at least. As in Redis, a limit of a few bytes allows no writes. */
     private static final long BYTES_MIN = 1024;
@@ -55,10 +47,12 @@ public final class MemoryGuard {
 
     private final Keyspace keyspace;
     private final NodeCondition condition;
-    private final Clock clock;
-    private final Eviction eviction;
-    private final RandomGenerator random;
-    private final ImplicitDeletes removals;
+    private final GroupEviction eviction = new GroupEviction();
+    private final Function<RandomGenerator, KeyRemover> removers;
+    /** For housekeeping and the other work of the node itself. The holder of {@link #ownTurn} uses it. */
+    private final KeyRemover own;
+    private final ReentrantLock ownTurn = new ReentrantLock();
+    private final AtomicInteger version = new AtomicInteger();
     private final LongSetting limit;
     private final long limitMax;
     private final ChoiceSetting policy;
@@ -69,11 +63,6 @@ public final class MemoryGuard {
     private final GroupGuard groups;
     private volatile LongSupplier clients = () -> 0;
     private volatile Runnable afterEvictions = () -> { };
-    private volatile long clientBytes;
-    /** Whether the last eviction has ended because it found no key. */
-    private volatile boolean exhausted;
-    @GuardedBy("this")
-    private long sampledMs;
 
     /** @param limitMax the highest {@code maxmemory} that there is room for, in bytes */
     public MemoryGuard(
@@ -81,17 +70,15 @@ public final class MemoryGuard {
             Configuration configuration) {
         this.keyspace = keyspace;
         this.condition = condition;
-        this.clock = clock;
-        this.eviction = new Eviction(keyspace, this::mayEvict, this::toleratesBlessed);
-        this.random = random;
-        removals = new ImplicitDeletes(log, configuration.flag("lazyfree-lazy-eviction"));
         limit = configuration.number("maxmemory");
         this.limitMax = limitMax;
         policy = configuration.choice("maxmemory-policy");
         samples = configuration.number("maxmemory-samples");
         decayMinutes = configuration.number("lfu-decay-time");
         ignoredByReplicas = configuration.flag("replica-ignore-maxmemory");
-        groups = new GroupGuard(keyspace, clock, random, this::mayEvict, this::dataBytesMax, this::toleratesBlessed, log, configuration);
+        groups = new GroupGuard(keyspace, this::dataBytesMax, this::toleratesBlessed, configuration);
+        removers = its -> new KeyRemover(this, keyspace, condition, clock, its, log, configuration);
+        own = removers.apply(random);
         importMode = configuration.flag("import-mode");
         List.of(importMode, policy, samples, decayMinutes, limit).forEach(setting -> setting.onChange(this::configure));
         configuration.text("memory-group").onChange(this::configure);
@@ -102,15 +89,27 @@ public final class MemoryGuard {
         }
     }
 
-    /**
-     * Applies the settings. This must not take the monitor: an evicting thread holds it and may wait for locks that a
-     * transaction with CONFIG SET holds.
-     */
     private void configure() throws BadValueException {
         EvictionPolicy evicts = importMode.value() ? EvictionPolicy.NOEVICTION : policy();
-        eviction.configure(evicts, samples.intValue(), decayMinutes.intValue());
-        groups.define(evicts, samples.intValue(), decayMinutes.intValue());
+        eviction.configure(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
+        groups.define(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
         condition.memoryLimited(limit.value() > 0 || groups.limited());
+        version.incrementAndGet();
+    }
+
+    /** Changes with each limit and policy. */
+    public int version() {
+        return version.get();
+    }
+
+    /** Creates the remover of an event loop, which has to close it. */
+    public KeyRemover newRemover(RandomGenerator random) {
+        return removers.apply(random);
+    }
+
+    /** The eviction of a node without memory groups. */
+    GroupEviction eviction() {
+        return eviction;
     }
 
     /** The limits of the memory groups. */
@@ -138,9 +137,8 @@ public final class MemoryGuard {
         afterEvictions = work;
     }
 
-    /** Adds up the buffers of all clients again. Called regularly, because it is too expensive for each command. */
-    public void sampleClients() {
-        clientBytes = limit.value() == 0 ? 0 : clients.getAsLong();
+    void afterRemovals() {
+        afterEvictions.run();
     }
 
     /** Adapts the limits of memory groups to the slots of this node. Called regularly. */
@@ -149,30 +147,40 @@ public final class MemoryGuard {
     }
 
     /**
-     * Whether the node is below its limit, or evictions are about to bring it there. Evicts keys for a moment if needed. No
-     * lock of a slot is held.
+     * How many bytes a write may add before it exceeds a limit; negative if one is exceeded. Takes no lock.
+     *
+     * @param written the numbers of the groups with keys that the write may change, as bits
      */
-    public boolean roomLeft(long nowMs) {
-        if (groups.active()) {
-            return groups.roomLeft(nowMs);
+    public long freeBytes(long written) {
+        long free = freeBytes();
+        for (long left = written; left != 0; left &= left - 1) {
+            free = Math.min(free, groups.freeBytes(Long.numberOfTrailingZeros(left)));
         }
-        if (!exceeded()) {
-            return true;
-        }
-        boolean room = makeRoom(nowMs) || eviction.leftOnlyBlessed() && toleratesBlessed();
-        afterEvictions.run();
-        return room;
+        return free;
     }
 
-    /** Whether a node without memory groups is below its limit. This method neither evicts nor waits, so the caller may hold locks. */
-    public boolean hasRoom() {
-        return !exceeded();
+    /** As the method above, for {@code maxmemory} alone. The unused parts of reserves count as used. */
+    long freeBytes() {
+        return limit.value() == 0 ? Long.MAX_VALUE : dataBytesMax() - keyspace.usedMemory() - groups.unusedReserves();
+    }
+
+    /** As {@link KeyRemover#refusal}, for data that the node adds by itself. Returns whether there is room. From any thread. */
+    public boolean roomLeft() {
+        if (freeBytes() >= 0) {
+            return true;
+        }
+        ownTurn.lock();
+        try {
+            return own.refusal(0) == null;
+        } finally {
+            ownTurn.unlock();
+        }
     }
 
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
     public boolean hasRoomFor(long bytes) {
         long most = effectiveLimit();
-        return most == 0 || keyspace.usedMemory() + groups.unusedReserves() + bytes <= dataBytesMax() - most / SPARE_DIVISOR;
+        return most == 0 || bytes <= freeBytes() - most / SPARE_DIVISOR;
     }
 
     /** Whether a new key that takes so many bytes would exceed a limit at which this node evicts keys. Takes no lock. */
@@ -180,24 +188,16 @@ public final class MemoryGuard {
         return groups.active() ? groups.wouldEvict(database, key, bytes) : keyspace.usedMemory() + bytes > dataBytesMax() && !evictsNothing();
     }
 
-    private boolean makeRoom(long nowMs) {
-        synchronized (this) {
-            if (nowMs - sampledMs >= SAMPLE_MS || nowMs < sampledMs) {
-                // The sum may still include clients that have left meanwhile. They must cause no eviction.
-                sampledMs = nowMs;
-                sampleClients();
-            }
-            long most = dataBytesMax();
-            long end = clock.nanos() + SLICE_NANOS;
-            boolean room = eviction.makeRoom(most, nowMs, random, () -> clock.nanos() - end >= 0, removals);
-            exhausted = !room;
-            return room;
+    /** Lets housekeeping remove keys. Returns the result of the work, or true while another thread removes keys for the node. */
+    public boolean tryRemoving(Predicate<KeyRemover> work) {
+        if (!ownTurn.tryLock()) {
+            return true;
         }
-    }
-
-    /** Evicts keys for a moment if the limit is exceeded; returns whether there is more to evict. */
-    public boolean evict(long nowMs) {
-        return groups.active() ? groups.evict(nowMs) : exceeded() && makeRoom(nowMs) && exceeded();
+        try {
+            return work.test(own);
+        } finally {
+            ownTurn.unlock();
+        }
     }
 
     /** Reports the limits at which this primary refuses writes, or is about to. A cache that evicts keys has no problem. */
@@ -210,7 +210,7 @@ public final class MemoryGuard {
         if (most == 0) {
             return;
         }
-        long free = dataBytesMax() - keyspace.usedMemory() - (groups.active() ? groups.unusedReserves() : 0);
+        long free = freeBytes();
         boolean refuses = free < 0 && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
         if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
             String state = refuses ? "refuses writes, because its memory is full" : "will soon refuse writes, because its memory is nearly full";
@@ -225,38 +225,41 @@ public final class MemoryGuard {
     }
 
     private boolean isExhausted() {
-        return exhausted && !(eviction.leftOnlyBlessed() && toleratesBlessed());
-    }
-
-    private boolean exceeded() {
-        return keyspace.usedMemory() > dataBytesMax() && mayEvict();
+        return eviction.isExhausted() && !(eviction.leftOnlyBlessed() && toleratesBlessed());
     }
 
     /** Whether the memory is so little above the limit that this is allowed for blessed keys. */
-    private boolean toleratesBlessed() {
+    boolean toleratesBlessed() {
         return keyspace.usedMemory() - dataBytesMax() <= effectiveLimit() / BLESSED_DIVISOR;
     }
 
     /** How many bytes the data may take beside the buffers of clients; the highest number if there is no limit. */
     private long dataBytesMax() {
         long most = effectiveLimit();
-        return most == 0 ? Long.MAX_VALUE : most - clientBytes - BYTES_MIN;
+        return most == 0 ? Long.MAX_VALUE : most - clients.getAsLong() - BYTES_MIN;
     }
 
     /**
      * The limit in bytes, 0 for none. A node that was started with a lower {@code maxmemory} may have too little room for a
      * higher one, so the limit is never more than that room.
      */
-    private long effectiveLimit() {
+    long effectiveLimit() {
         return Math.min(limit.value(), limitMax);
     }
 
     /**
      * Whether this node may evict keys. It may not while writes are paused or a script is busy. A replica with
      * {@code replica-ignore-maxmemory} may not either: its primary evicts the keys. In {@code import-mode} the policy is noeviction (see
-     * {@link #configure}), so that the node refuses writes instead.
+     * {@link #configure}), so that the node refuses writes instead. While it loads data, neither its files nor its replicas would
+     * learn of an eviction.
      */
-    private boolean mayEvict() {
-        return !condition.paused() && !condition.scriptsBusy() && !(condition.replica() && ignoredByReplicas.value());
+    boolean mayEvict() {
+        return !condition.paused() && !condition.scriptsBusy() && !condition.loading()
+                && !(condition.replica() && ignoredByReplicas.value());
+    }
+
+    @Override
+    public void close() {
+        own.close();
     }
 }

@@ -7,7 +7,6 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.WriteLease;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.ClientRules;
-import io.granary.node.condition.GroupGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.routing.KeyCensus;
 import io.granary.node.routing.Route;
@@ -25,6 +24,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,19 +63,23 @@ final class Admission {
     private final DispatchServices services;
     private final NodeCondition condition;
     private final Permissions permissions;
-    private final WrittenGroups writtenGroups;
+    private final LoopMemory memory;
     private @Nullable CommandException outOfMemory;
 
-    Admission(DispatchServices services) {
+    Admission(DispatchServices services, RandomGenerator random) {
         this.services = services;
         this.condition = services.condition();
-        this.writtenGroups = new WrittenGroups(services.keyspace(), services.table());
+        this.memory = new LoopMemory(services, random);
         this.permissions = services.newPermissions();
     }
 
     /** What the users of this loop's clients may do. */
     Permissions permissions() {
         return permissions;
+    }
+
+    LoopMemory memory() {
+        return memory;
     }
 
     /** The decision on a request. */
@@ -146,11 +150,7 @@ final class Admission {
 
     private boolean hasRoom(ClientSession session, Unit unit) {
         outOfMemory = null;
-        if (!condition.memoryLimited()) {
-            return true;
-        }
-        GroupGuard groups = services.memory().groups();
-        return groups.active() ? groups.hasRoom(writtenGroups.of(session, unit)) : services.memory().hasRoom();
+        return memory.hasRoom(session, unit);
     }
 
     /** As {@link #isClear}, for any client. It also checks the slot and the role, because a transaction is refused before it runs. */
@@ -172,7 +172,7 @@ final class Admission {
     }
 
     /** Makes all checks. No lock is held. */
-    Verdict decide(ClientSession session, Unit unit, long nowMs) {
+    Verdict decide(ClientSession session, Unit unit) {
         if (condition.halted()) {
             session.suspension().suspend();
             return Verdict.Wait.FOR_RESUME;
@@ -215,7 +215,7 @@ final class Admission {
         if (redirect != null) {
             return new Verdict.Refuse(redirect, true);
         }
-        outOfMemory = waitsForMemory(unit) ? null : lackOfMemory(session, unit, nowMs);
+        outOfMemory = (unit.flags() & WrittenGroups.MAY_ADD) == 0 || waitsForMemory(unit) ? null : memory.refusal(session, unit);
         if (outOfMemory != null && unit.has(CommandFlag.DENYOOM)) {
             services.memory().groups().countRefused(outOfMemory);
             return new Verdict.Refuse(outOfMemory, false);
@@ -443,22 +443,6 @@ final class Admission {
         Route route = Router.route(view, slot, terms, keys);
         boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && view.migratingTo(slot) != null;
         return changesLeftKeys && condition.freezesKeys(slot) ? new Route.Interrupted() : route;
-    }
-
-    /**
-     * Evicts keys if the memory limit is exceeded, whatever the command is. If there are memory groups, only commands that may add
-     * data do so, because a full cache must not delay the users of other groups. Returns an error if there is no room.
-     */
-    private @Nullable CommandException lackOfMemory(ClientSession session, Unit unit, long nowMs) {
-        if (condition.loading()) {
-            // neither the files nor the replicas would hear of an eviction
-            return null;
-        }
-        GroupGuard groups = services.memory().groups();
-        if (!groups.active()) {
-            return services.memory().roomLeft(nowMs) ? null : Errors.OUT_OF_MEMORY;
-        }
-        return (unit.flags() & WrittenGroups.MAY_ADD) != 0 ? groups.refusal(writtenGroups.of(session, unit), nowMs) : null;
     }
 
     /**

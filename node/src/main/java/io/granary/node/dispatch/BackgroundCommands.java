@@ -170,7 +170,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
 
     /** Whether the memory limit allows further data, after keys were evicted. The caller holds no lock. */
     public boolean hasRoom() {
-        return services.condition().paused() || services.memory().roomLeft(services.clock().unixMs());
+        return services.condition().paused() || services.memory().roomLeft();
     }
 
     /** Whether the node would evict keys after it has got a new key that takes so many bytes. */

@@ -85,7 +85,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     Dispatcher(
             DispatchServices services, BlockedOnKeys.Factory blockedOnKeys, SuspendableScripts.Factory scripts, LoopBuffers buffers,
             RandomGenerator random) {
-        this(services, blockedOnKeys, scripts, buffers, random, new LoopStatistics(services.table().size()), new Admission(services));
+        this(services, blockedOnKeys, scripts, buffers, random, new LoopStatistics(services.table().size()),
+                new Admission(services, random));
     }
 
     /** Creates a second dispatcher for the event loop of the first one. It runs only units that the first one has admitted. */
@@ -206,6 +207,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         }
         if (scripts != null) {
             scripts.close();
+            admission.memory().close();
         }
         execution.waits().close();
         execution.kept().close();
@@ -285,10 +287,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         if (slotCounts != null) {
             slotCounts.settle();
         }
+        long nanos = time.lapNanos() - begunNanos;
+        admission.memory().afterBatch(nanos);
         if (log.active()) {
             log.wake();
         }
-        long nanos = time.lapNanos() - begunNanos;
         statistics.cycle(nanos);
         buffers.worked(nanos);
         services.activity().note();

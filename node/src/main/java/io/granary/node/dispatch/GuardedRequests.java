@@ -83,7 +83,7 @@ final class GuardedRequests {
     private boolean decided(ClientSession session, Unit unit, boolean clear) {
         try {
             return carriedOut(
-                    session, unit, clear ? Admission.accept(session, unit.command()) : admission.decide(session, unit, time.nowMs()));
+                    session, unit, clear ? Admission.accept(session, unit.command()) : admission.decide(session, unit));
         } catch (HeldLongException busy) {
             dispatcher.refuse(session, unit, new CommandException(String.valueOf(busy.getMessage())));
             return true;

@@ -197,6 +197,11 @@ final class LoopFixture implements AutoCloseable {
         return clock.nanos();
     }
 
+    /** From now on, the clock also runs during a read. */
+    void letTimeRun() {
+        clock.running = true;
+    }
+
     /** Runs the pending tasks of the event loop. Here each client has its own event loop. */
     void run() {
         channels.forEach(EmbeddedChannel::runPendingTasks);
@@ -209,7 +214,7 @@ final class LoopFixture implements AutoCloseable {
 
     /** A client in another event loop, with its own buffers. */
     Peer connect(LoopBuffers own) {
-        return connect(dispatchers.make(own, new SplittableRandom(3)), own);
+        return connect(dispatchers.make(own, new SplittableRandom(3L + channels.size())), own);
     }
 
     private Peer connect(Dispatcher dispatcher, LoopBuffers buffers) {
@@ -231,12 +236,15 @@ final class LoopFixture implements AutoCloseable {
     /** Stands still while an event loop runs the requests of a read. So a slow machine lets no client give way to others. */
     private static final class StandingClock implements Clock {
 
+        private volatile boolean running;
         private volatile boolean standing;
         private volatile long sinceNanos;
 
         void stand(boolean on) {
-            sinceNanos = SYSTEM.nanos();
-            standing = on;
+            if (!running) {
+                sinceNanos = SYSTEM.nanos();
+                standing = on;
+            }
         }
 
         @Override

@@ -174,7 +174,7 @@ class MemoryGroupsTest {
         assertThat(number("default", "evicted")).isPositive();
         assertThat(number("default", "bytes")).isLessThan(3 << 20);
         client.cli("CONFIG", "SET", "maxmemory-policy", "noeviction");
-        await().until(() -> client.cli("SET", "k", VALUE).equals(FULL));
+        await().until(() -> client.cli("APPEND", "k", VALUE).equals(FULL));
         for (int i = 0; i < 900; i++) {
             assertThat(client.cli("SET", "q:" + i, VALUE)).isEqualTo("OK");
         }

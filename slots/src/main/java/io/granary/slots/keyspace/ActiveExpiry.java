@@ -4,13 +4,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /**
- * Removes expired keys that no client accesses.
+ * Visits all keys with an expiry in turn, so that each expired key is removed in the end. {@link ExpirySearch} finds large amounts of them
+ * sooner.
  *
  * <p>The search visits each store in the order of its table and continues where the last step stopped. It reads only records
  * whose expiry bit is set. A round samples some dozens of keys with an expiry, from as many slots as necessary. If more than a
  * tenth of them had expired, another round follows at once, because so many expired keys are worth the time. Otherwise the search
- * leaves the database until the next step. So expired keys hold at most about a tenth of the memory, and the cost is proportional
- * to the number of expired keys. With the highest effort, they hold a hundredth. Redis's expire.c works in the same way.
+ * leaves the database until the next step. With the highest effort, the share is a hundredth. Redis's expire.c works in the same way.
  */
 public final class ActiveExpiry {
 
@@ -42,7 +42,12 @@ public final class ActiveExpiry {
         this.averageTtlMs = new long[keyspace.databases()];
     }
 
-    /** Whether any key has an expiry. Only the thread that calls {@link #step} may ask. */
+    /** The share of expired keys that is not worth a longer search. */
+    static int acceptedPercent(int effort) {
+        return ACCEPTED_PERCENT + 1 - effort;
+    }
+
+    /** Whether any key has an expiry. */
     public boolean isNeeded() {
         for (int database = 0; database < keyspace.databases(); database++) {
             if (keyspace.database(database).expires()) {
@@ -73,7 +78,7 @@ public final class ActiveExpiry {
                 round(database, nowMs, visitor);
                 removed += sample.expired;
                 noteTtl(database);
-            } while (sample.expired * 100 > sample.looked * (ACCEPTED_PERCENT - more) && !outOfTime.getAsBoolean());
+            } while (sample.expired * 100 > sample.looked * acceptedPercent(more + 1) && !outOfTime.getAsBoolean());
         }
         return removed;
     }

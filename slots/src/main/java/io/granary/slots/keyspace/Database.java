@@ -50,8 +50,8 @@ final class Database {
 
     /**
      * Whether a key may have an expiry, and whether a field of a hash may have one. Any thread sets them after it has changed the
-     * numbers above. The thread that looks for expired keys resets them before it reads these numbers. So it misses no key, and an idle
-     * node does not read the numbers of all slots again and again.
+     * numbers above. A thread that finds all these numbers at 0 resets them, and then reads the numbers again. So it misses no key, and
+     * an idle node does not read the numbers of all slots again and again.
      */
     private boolean keysExpire;
     private boolean fieldsExpire;
@@ -99,8 +99,13 @@ final class Database {
         return slots;
     }
 
+    /** The first slot that can have keys. */
+    int first() {
+        return first;
+    }
+
     /** The slot behind the last one that may have a store. For an unused database, it is the first one. */
-    private int end() {
+    int end() {
         return first + stores.length;
     }
 
@@ -170,7 +175,7 @@ final class Database {
 
     void addToExpiring(int slot, int delta) {
         counts[(slot - first << 1) + 1] += delta;
-        if (delta > 0) {
+        if (delta > 0 && expiring(slot) == delta) {
             VarHandle.fullFence();
             if (!keysExpire) {
                 keysExpire = true;
@@ -178,9 +183,14 @@ final class Database {
         }
     }
 
-    /** Whether any key has an expiry. Only the thread that removes expired keys may call this. */
+    /** False if no key has an expiry. Cheaper than {@link #expires}. */
+    boolean mayExpire() {
+        return keysExpire;
+    }
+
+    /** Whether any key has an expiry. */
     boolean expires() {
-        if (keysExpire) {
+        if (keysExpire && nextOccupied(0, true) == slots) {
             keysExpire = false;
             VarHandle.fullFence();
             if (nextOccupied(0, true) < slots) {
@@ -201,11 +211,17 @@ final class Database {
      * no value.
      */
     void kindChanged(int slot, int before, int after) {
-        if (before != after) {
-            expiringHashes[slot - first] += fieldsExpire(after) - fieldsExpire(before);
+        if (before == after) {
+            return;
+        }
+        // Sixteen slots share a cache line, so other kinds of values must not write to it.
+        if (fieldsPersist(after) != fieldsPersist(before)) {
             persistedHashes[slot - first] += fieldsPersist(after) - fieldsPersist(before);
-            if (fieldsExpire(after) > 0) {
-                VarHandle.fullFence();
+        }
+        if (fieldsExpire(after) != fieldsExpire(before)) {
+            expiringHashes[slot - first] += fieldsExpire(after) - fieldsExpire(before);
+            VarHandle.fullFence();
+            if (!fieldsExpire) {
                 fieldsExpire = true;
             }
         }
@@ -297,9 +313,9 @@ final class Database {
         return i < now.length ? first + (i >> 1) : slots;
     }
 
-    /** Whether any field has an expiry. Only the thread that removes expired fields may call this. */
+    /** Whether any field has an expiry. */
     boolean expiresFields() {
-        if (fieldsExpire) {
+        if (fieldsExpire && nextOfExpiringFields(0) == slots) {
             fieldsExpire = false;
             VarHandle.fullFence();
             if (nextOfExpiringFields(0) < slots) {

@@ -1,223 +1,239 @@
 package io.granary.slots.keyspace;
 
-import java.util.concurrent.locks.ReentrantLock;
+import java.lang.foreign.MemorySegment;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Evicts keys to free memory. The order approximates the eviction policy.
+ * Evicts keys to free memory. The order approximates the eviction policy. Each thread has its own instance, and these share nothing.
  *
- * <p>Exact LRU needs a linked list of all keys. Instead, each eviction samples a few neighbouring keys at a random place of the
- * table. A pool keeps the best 16 candidates of all samples, and the best one is evicted. The worst candidate is the first in the
- * pool. The pool identifies a candidate by its record and its hash. If the table still contains this record under this hash, it
- * belongs to the same key, because two keys practically never have the same 64-bit hash. Redis's evict.c works in the same way,
- * with the same scores: the time since the last access, the inverse of the frequency, or the nearness of the expiry.
+ * <p>Exact LRU needs a linked list of all keys. Instead, the eviction samples a few keys for each key that it evicts ({@link KeySample}).
+ * A pool keeps the best candidates of all samples. Redis's evict.c works in the same way, with the same scores: the time since the last
+ * access, the inverse of the frequency, or the nearness of the expiry. Unlike Redis, this class samples for a batch of keys at once. It
+ * skips a candidate that was used after the sample, or whose slot is busy.
+ *
+ * <p>Keys that may be evicted can be rare among others. If the random samples have none, the search also goes through all tables. Only
+ * this search can tell that there is no such key.
  */
 public final class Eviction {
 
-    private static final int POOL = 16;
-    private static final int ROUNDS_BETWEEN_COUNTS = 64;
-    /** After so many rounds there are only {@link ReservedKeys} and blessed keys. */
-    private static final int ROUNDS_MAX = 10_000;
+    private static final int BATCH = 16;
+
+    /** A batch takes at most so many samples, which takes a fraction of a millisecond. */
+    private static final int SAMPLES_MAX = 32;
+
     /** After so many blessed keys and no other one, the search ends if the limit may be exceeded for them. */
-    private static final int BLESSED_MAX = 40;
+    private static final int BLESSED_TOLERATED = 40;
+
+    /** After so many blessed keys and no other one, it ends in any case. */
+    private static final int BLESSED_MAX = 50_000;
+
+    /** Other threads may have read the clock later than this one. An access in the future would count as the oldest of all. */
+    private static final long CLOCK_LEAD_MS = 5000;
+
     private static final int MAX_FREQUENCY = 255;
 
+    /**
+     * How keys are chosen.
+     *
+     * @param samples the number of sampled keys for each evicted one
+     * @param spareBytes how much more than necessary a batch may free, so that the next writes need no eviction
+     */
+    public record Settings(EvictionPolicy policy, int samples, int lfuDecayMinutes, long spareBytes) {}
+
     private final Keyspace keyspace;
-    private final EvictionSource source;
+    private final MemorySegment memory;
+    private final int group;
+    private final Settings settings;
     private final BooleanSupplier allowed;
     private final BooleanSupplier tolerant;
-    private final ReentrantLock turn = new ReentrantLock();
-    private final SlotStore[] stores = new SlotStore[POOL];
-    private final long[] records = new long[POOL];
-    private final long[] hashes = new long[POOL];
-    private final long[] scores = new long[POOL];
-    private int pooled;
+    private final KeySample sample;
+    private final EvictionPool pool = new EvictionPool();
+    private final RemovalLocks locks = new RemovalLocks();
 
-    /** How many blessed keys the current search has found. */
+    /** How many blessed keys the current search has found since its last eviction. */
     private int blessed;
 
-    private volatile boolean leftOnlyBlessed;
-    private volatile Settings settings = new Settings(EvictionPolicy.NOEVICTION, 5, 1);
-    private Settings current = settings;
+    /** How often the search through all tables has reached their end since the last eviction. */
+    private int ends;
 
-    private record Settings(EvictionPolicy policy, int samples, int lfuDecayMinutes) {}
+    /** Whether the current batch has found a slot busy. */
+    private boolean blocked;
 
     /**
+     * Creates the eviction of one thread.
+     *
+     * @param group the number of the memory group whose keys are evicted, or {@link MemoryGroups#ANY}
      * @param allowed also called with a slot's lock held; returns false while no key may be evicted
      * @param tolerant whether the limit may stay exceeded if only blessed keys are left. Then the search for other keys is short, because
      *     each write repeats it
      */
-    public Eviction(Keyspace keyspace, BooleanSupplier allowed, BooleanSupplier tolerant) {
-        this(keyspace, new RandomKeys(keyspace), allowed, tolerant);
-    }
-
-    private Eviction(Keyspace keyspace, EvictionSource source, BooleanSupplier allowed, BooleanSupplier tolerant) {
+    public Eviction(Keyspace keyspace, int group, Settings settings, BooleanSupplier allowed, BooleanSupplier tolerant) {
         this.keyspace = keyspace;
-        this.source = source;
+        this.group = group;
+        this.settings = settings;
         this.allowed = allowed;
         this.tolerant = tolerant;
+        memory = keyspace.memory().segment();
+        sample = new KeySample(keyspace, settings.policy.onlyVolatile());
     }
 
-    /** Evicts only the keys of the memory group with this number. The other parameters are those of the constructor. */
-    public static Eviction ofGroup(Keyspace keyspace, int group, BooleanSupplier allowed, BooleanSupplier tolerant) {
-        return new Eviction(keyspace, new KeysOfGroup(keyspace, group), allowed, tolerant);
-    }
-
-    /** Sets the policy. It takes effect with the next call of {@link #makeRoom}. */
-    public void configure(EvictionPolicy policy, int samples, int lfuDecayMinutes) {
-        settings = new Settings(policy, samples, lfuDecayMinutes);
-    }
-
-    /** As the next method, until at most {@code limit} bytes are used. */
-    public boolean makeRoom(
-            long limit, long nowMs, RandomGenerator random, BooleanSupplier outOfTime, StoreVisitor visitor) {
-        return makeRoom(() -> keyspace.usedMemory() > limit, nowMs, random, outOfTime, visitor);
+    public Settings settings() {
+        return settings;
     }
 
     /**
-     * Evicts keys until a limit is no longer exceeded. Takes the locks that it needs; the caller must hold none. Only one thread
-     * evicts at a time. Meanwhile the method returns true at once in other threads.
+     * Evicts keys until a limit is no longer exceeded, or the time is over. Takes the locks that it needs; the caller must hold none.
      *
-     * @param outOfTime called after each step that has freed memory; true ends the eviction
-     * @param visitor receives each record before it is removed
+     * @param excess the number of bytes above the limit
      * @return false if the limit is exceeded and no (other) key may be evicted
      */
-    public boolean makeRoom(
-            BooleanSupplier exceeded, long nowMs, RandomGenerator random, BooleanSupplier outOfTime, StoreVisitor visitor) {
-        if (!exceeded.getAsBoolean() || !turn.tryLock()) {
-            return true;
-        }
-        try {
-            useSettings();
-            boolean more = true;
-            while (exceeded.getAsBoolean() && allowed.getAsBoolean()) {
-                boolean gained = true;
-                if (more || keyspace.isFreeingTrees()) {
-                    // Memory of flushed or evicted keys is freed first, so that no other keys are evicted in its place.
-                    more = keyspace.freeFlushed();
-                    gained = more;
-                } else if (evictOne(nowMs, random, visitor) == EvictionSource.Found.NONE) {
-                    return !allowed.getAsBoolean();
-                }
-                // The time limit counts only after a step that freed memory. Otherwise the caller would wait for memory that
-                // never becomes free.
-                if (gained && outOfTime.getAsBoolean()) {
-                    return true;
-                }
+    public boolean makeRoom(LongSupplier excess, long nowMs, RandomGenerator random, BooleanSupplier outOfTime, RemovalLog log) {
+        blessed = 0;
+        for (long bytes = excess.getAsLong(); bytes > 0 && allowed.getAsBoolean(); bytes = excess.getAsLong()) {
+            int blessedBefore = blessed;
+            blocked = false;
+            if (keyspace.isFreeing()) {
+                // Memory of flushed or evicted keys is freed first, so that no other keys are evicted in its place.
+                keyspace.freeFlushed();
+            } else if (!hasKeys()) {
+                return excess.getAsLong() <= 0;
+            } else if (evictBatch(bytes + settings.spareBytes, nowMs, random, log) || evictNext(nowMs, log)) {
+                blessed = 0;
+                ends = 0;
+            } else if (isExhausted()) {
+                ends = 0;
+                return !allowed.getAsBoolean() || excess.getAsLong() <= 0;
+            } else if (blocked && blessed == blessedBefore) {
+                return true;
             }
-            return true;
-        } finally {
-            turn.unlock();
+            // Among blessed keys the search must come to its end. Otherwise they could grow without a limit.
+            if (blessed <= blessedBefore && outOfTime.getAsBoolean()) {
+                return true;
+            }
         }
+        return true;
     }
 
     /** Whether the latest search without success has found blessed keys. */
     public boolean leftOnlyBlessed() {
-        return leftOnlyBlessed;
+        return blessed > 0;
     }
 
-    private void useSettings() {
-        if (current != settings) {
-            current = settings;
-            source.restart(current.policy.onlyVolatile());
-            clearPool();
-        }
+    private boolean hasKeys() {
+        MemoryGroups groups = keyspace.groups();
+        return settings.policy != EvictionPolicy.NOEVICTION
+                && (group == MemoryGroups.ANY || (settings.policy.onlyVolatile() ? groups.expiring(group) : groups.keys(group)) > 0);
     }
 
-    private void clearPool() {
-        while (pooled > 0) {
-            stores[--pooled] = null;
-        }
+    /** The first way through the tables may have begun after the only keys. */
+    private boolean isExhausted() {
+        return ends > 1 || blessed >= BLESSED_MAX || blessed >= BLESSED_TOLERATED && tolerant.getAsBoolean();
     }
 
-    /** Evicts a key. Returns {@link EvictionSource.Found#NOT_YET} if the search for one has to continue. */
-    private EvictionSource.Found evictOne(long nowMs, RandomGenerator random, StoreVisitor visitor) {
-        if (current.policy == EvictionPolicy.NOEVICTION) {
-            leftOnlyBlessed = false;
-            return EvictionSource.Found.NONE;
+    /** Evicts the best keys of some random samples. Returns whether it has evicted any. */
+    private boolean evictBatch(long bytes, long nowMs, RandomGenerator random, RemovalLog log) {
+        int keys = fillPool(nowMs, random);
+        for (int rank = 0; rank < Math.min(keys, pool.size()); rank++) {
+            lockOf(pool.place(rank)).prefetch();
         }
-        boolean anyone =
-                current.policy == EvictionPolicy.ALLKEYS_RANDOM || current.policy == EvictionPolicy.VOLATILE_RANDOM;
-        if (anyone) {
-            clearPool();
+        long freed = 0;
+        try {
+            while (keys > 0 && freed < bytes && pool.size() > 0) {
+                StripeLock lock = lockOf(pool.place(0));
+                // if most keys share one lock, there is no way around it
+                boolean waits = pool.size() == 1 || lockOf(pool.place(1)) == lock;
+                long gain = take(lock, waits, log) ? evict(pool.place(0), pool.bestRecord(), pool.bestScore(), nowMs, log) : 0;
+                pool.dropBest();
+                freed += gain;
+                keys -= gain > 0 ? 1 : 0;
+            }
+        } finally {
+            locks.release(log);
         }
-        EvictionSource.Found found = EvictionSource.Found.SOME;
-        blessed = 0;
-        for (int i = 0; found == EvictionSource.Found.SOME && allowed.getAsBoolean()
-                && (i < ROUNDS_BETWEEN_COUNTS || i < ROUNDS_MAX && source.hasKeys())
-                && (blessed < BLESSED_MAX || !tolerant.getAsBoolean()); i++) {
-            found = source.sample(
-                    anyone ? 1 : current.samples, random, (store, record) -> consider(store, record, nowMs));
-            while (pooled > 0) {
-                if (evictBest(visitor)) {
-                    return EvictionSource.Found.SOME;
+        return freed > 0;
+    }
+
+    /** Samples keys for one batch. Returns the number of evictions for which these are enough. */
+    private int fillPool(long nowMs, RandomGenerator random) {
+        int seen = 0;
+        // a sample may be a little smaller than expected
+        long enough = (long) settings.samples * BATCH * 3 / 4;
+        for (int taken = 0; taken < SAMPLES_MAX && seen < enough; taken++) {
+            sample.takeRandom(nowMs, random);
+            enough = Math.min(enough, sample.population() * settings.samples);
+            for (int i = 0; i < sample.size(); i++) {
+                if (MemoryGroups.covers(group, sample.header(i))) {
+                    seen++;
+                    pool.offer(sample.place(i), sample.record(i), score(sample.record(i), sample.header(i), nowMs));
                 }
             }
         }
-        leftOnlyBlessed = blessed > 0;
-        return found == EvictionSource.Found.SOME ? EvictionSource.Found.NONE : found;
+        return Math.clamp(seen / settings.samples, 1, BATCH);
+    }
+
+    /** Continues the search through all tables, and evicts the first key that it may. Returns whether it has found one. */
+    private boolean evictNext(long nowMs, RemovalLog log) {
+        try {
+            for (int taken = 0; taken < SAMPLES_MAX && !isExhausted(); taken++) {
+                ends += sample.takeNext() ? 0 : 1;
+                for (int i = 0; i < sample.size(); i++) {
+                    if (MemoryGroups.covers(group, sample.header(i)) && take(lockOf(sample.place(i)), true, log)
+                            && evict(sample.place(i), sample.record(i), Long.MIN_VALUE, nowMs, log) > 0) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        } finally {
+            locks.release(log);
+        }
+    }
+
+    private StripeLock lockOf(long place) {
+        return keyspace.lock(sample.slot(place));
+    }
+
+    /** A batch waits in vain only once. */
+    private boolean take(StripeLock lock, boolean waits, RemovalLog log) {
+        if (locks.take(lock, waits && !blocked, log)) {
+            return true;
+        }
+        blocked |= waits;
+        ends = 0;
+        return false;
     }
 
     /** The eviction score of a record: the record with the highest score is evicted first. */
-    private long score(SlotStore store, long record, long nowMs) {
-        return switch (current.policy) {
-            case ALLKEYS_LRU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM -> AccessClock.idleMs(store.accessClock(record), nowMs);
-            case ALLKEYS_LFU, VOLATILE_LFU -> MAX_FREQUENCY
-                    - AccessClock.lfuCounter(store.accessClock(record), nowMs, current.lfuDecayMinutes);
-            case VOLATILE_TTL -> Long.MAX_VALUE - store.expiry(record);
+    private long score(long record, long header, long nowMs) {
+        int clock = RecordLayout.clock(header);
+        return switch (settings.policy) {
+            case ALLKEYS_LRU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM -> AccessClock.idleMs(clock, nowMs + CLOCK_LEAD_MS);
+            case ALLKEYS_LFU, VOLATILE_LFU ->
+                    MAX_FREQUENCY - AccessClock.lfuCounter(clock, nowMs + CLOCK_LEAD_MS, settings.lfuDecayMinutes);
+            case VOLATILE_TTL -> Long.MAX_VALUE - RecordLayout.expiry(memory, record, header);
             case ALLKEYS_RANDOM, VOLATILE_RANDOM, NOEVICTION -> 0;
         };
     }
 
-    /** Adds a candidate to the pool if the pool has room, or if the candidate is better than the worst one in the pool. */
-    private void consider(SlotStore store, long record, long nowMs) {
-        long score = score(store, record, nowMs);
-        long hash = store.hash(record);
-        for (int i = 0; i < pooled; i++) {
-            if (stores[i] == store && hashes[i] == hash) {
-                return;
-            }
+    /** Evicts a candidate that still exists, has its score, and may be evicted. Returns its bytes, or 0. The lock of its slot is held. */
+    private long evict(long place, long record, long score, long nowMs, RemovalLog log) {
+        SlotStore store = sample.storeOf(place, record);
+        if (store == null || !allowed.getAsBoolean() || score(record, store.header(record), nowMs) < score || !mayEvict(store, record)) {
+            return 0;
         }
-        if (pooled == POOL) {
-            if (score <= scores[0]) {
-                return;
-            }
-            dropFromPool(0);
-        }
-        int at = pooled;
-        while (at > 0 && scores[at - 1] > score) {
-            move(at - 1, at);
-            at--;
-        }
-        stores[at] = store;
-        records[at] = record;
-        hashes[at] = hash;
-        scores[at] = score;
-        pooled++;
+        long bytes = store.heap.capacity(record) + store.treeBytes(record);
+        log.visit(store, record);
+        store.evict(record, store.hash(record));
+        return bytes;
     }
 
-    private void dropFromPool(int index) {
-        for (int i = index; i < pooled - 1; i++) {
-            move(i + 1, i);
-        }
-        stores[--pooled] = null;
-    }
-
-    private void move(int from, int to) {
-        stores[to] = stores[from];
-        records[to] = records[from];
-        hashes[to] = hashes[from];
-        scores[to] = scores[from];
-    }
-
-    /**
-     * Whether a key may be evicted. All rules for single keys are here. {@code allowed} says whether this node may evict any key at the
-     * moment.
-     */
+    /** Whether a key may be evicted. {@code allowed} says whether this node may evict any key at the moment. */
     private boolean mayEvict(SlotStore store, long record) {
-        if (keyspace.hides(store.slot()) || keyspace.isCopy(store.database()) || !source.covers(store, record) || ReservedKeys.contains(store, record)
-                || current.policy.onlyVolatile() && store.expiry(record) == RecordLayout.NO_EXPIRY) {
+        // While keys change their groups, a record may still count for this group although another policy already protects it.
+        boolean leaves = group != MemoryGroups.ANY && keyspace.isRegrouping() && store.groupByName(record) != group;
+        if (leaves || !MemoryGroups.covers(group, store.header(record)) || ReservedKeys.contains(store, record)) {
             return false;
         }
         if (store.notes().isBlessed(record)) {
@@ -225,26 +241,5 @@ public final class Eviction {
             return false;
         }
         return true;
-    }
-
-    /** Removes the best candidate from the pool, and evicts its key if the key still exists and may be evicted. */
-    private boolean evictBest(StoreVisitor visitor) {
-        int best = pooled - 1;
-        SlotStore store = stores[best];
-        long record = records[best];
-        long hash = hashes[best];
-        dropFromPool(best);
-        StripeLock lock = keyspace.lock(store.slot());
-        lock.lock();
-        try {
-            if (!allowed.getAsBoolean() || !store.table().stillHolds(record, hash) || !mayEvict(store, record)) {
-                return false;
-            }
-            visitor.visit(store, record);
-            store.evict(record, hash);
-            return true;
-        } finally {
-            lock.unlock();
-        }
     }
 }

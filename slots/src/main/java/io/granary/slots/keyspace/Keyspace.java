@@ -338,7 +338,7 @@ public final class Keyspace implements AutoCloseable {
         return databases[database].expiringHashes() + databases[database].persistedHashes() > 0;
     }
 
-    /** Whether any field of a database has an expiry. Only the thread that removes expired fields may call this. */
+    /** Whether any field of a database has an expiry. */
     public boolean expiresFields(int database) {
         return databases[database].expiresFields();
     }
@@ -522,9 +522,9 @@ public final class Keyspace implements AutoCloseable {
         return reclaimer.step();
     }
 
-    /** Whether some removed large values are not freed yet. */
-    boolean isFreeingTrees() {
-        return reclaimer.hasTrees();
+    /** Whether {@link #freeFlushed} has work. */
+    boolean isFreeing() {
+        return reclaimer.hasTables() || reclaimer.hasTrees();
     }
 
     /** The list that takes the large values of a slot when they are removed. */

@@ -28,6 +28,9 @@ public final class MemoryGroups {
     /** The number of a record that counts for no group. */
     static final int NONE = 0;
 
+    /** In place of the number of a group: all keys, whatever their groups are. */
+    public static final int ANY = 0;
+
     public static final int DEFAULT = 1;
 
     /** One more than the highest number of a group. */
@@ -165,6 +168,16 @@ public final class MemoryGroups {
     public int of(int database, MemorySegment key, long offset, int length) {
         Rules now = rules;
         return now == null ? NONE : now.matcher.of(numbersOfDatabases.forClients(database), key, offset, length, DEFAULT);
+    }
+
+    /** Whether the record with a header counts for a group, which may be {@link #ANY}. */
+    static boolean covers(int group, long header) {
+        return group == ANY || RecordLayout.group(header) == group;
+    }
+
+    /** Whether a record counts for a group, which may be {@link #ANY}. The lock of its slot is held. */
+    public static boolean covers(int group, SlotStore store, long record) {
+        return covers(group, store.header(record));
     }
 
     // -- changes of keys, with the slot's lock held unless a flushed table is freed

@@ -106,11 +106,6 @@ public final class SlotTable extends GrowingTable {
         return NOWHERE;
     }
 
-    /** Whether the table still has this record under this hash. The key may have another value now. */
-    boolean stillHolds(long record, long hash) {
-        return placeOrNowhere(record, hash) != NOWHERE && hash(record) == hash;
-    }
-
     /** The record whose key has a hash, or {@link SlotStore#NONE}. Two keys practically never have the same one. */
     long find(long hash) {
         long[] found = {SlotStore.NONE};

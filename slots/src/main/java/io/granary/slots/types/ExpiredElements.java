@@ -3,8 +3,10 @@ package io.granary.slots.types;
 import io.granary.slots.command.ChangedFields;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.ExpiringValue;
+import io.granary.slots.keyspace.ExpiryProgress;
 import io.granary.slots.keyspace.FieldDeadlines;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.MemoryGroups;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.ValueType;
@@ -25,6 +27,12 @@ import java.util.function.BooleanSupplier;
 public final class ExpiredElements {
 
     private static final int ELEMENTS_UNDER_ONE_LOCK = 256;
+
+    /** A search that is not thorough ends after so many slots in succession without an expired element. */
+    private static final int USUAL_SLOTS = 128;
+
+    /** A search visits so many slots and elements even without time, because it has to tell many expired elements from a few. */
+    private static final int WORK_MIN = 64;
 
     /** Receives the requests that repeat the removals on replicas and in the append-only file. */
     public interface Log {
@@ -68,6 +76,13 @@ public final class ExpiredElements {
     /** Whether a removal under the present lock has failed because memory ran out. */
     private boolean exhausted;
 
+    /** The memory group in which the current search is to free memory, and the number of elements that it has removed there. */
+    private int group;
+    private int removedInGroup;
+
+    /** Whether the current search has left a slot because its lock was held. */
+    private boolean blocked;
+
     /**
      * @param allowed is called with a slot's lock held, and returns false while no element of the slot may be removed
      */
@@ -79,7 +94,7 @@ public final class ExpiredElements {
         trees = keyspace.newTrees();
     }
 
-    /** Whether any element has an expiry. Only the thread that calls {@link #step} may ask. */
+    /** Whether any element has an expiry. */
     public boolean isNeeded() {
         for (int each = 0; each < keyspace.databases(); each++) {
             if (keyspace.expiresFields(each)) {
@@ -91,31 +106,56 @@ public final class ExpiredElements {
 
     /** Removes expired elements until there are no more, or until {@code outOfTime} returns true. Returns the number of removed ones. */
     public int step(long nowMs, BooleanSupplier outOfTime) {
-        int sum = 0;
-        // the first database comes again at the end, for the slots before the one where the last step stopped
+        search(MemoryGroups.ANY, true, 0, nowMs, outOfTime);
+        return removedInGroup;
+    }
+
+    /**
+     * Continues where the last search stopped, and removes the expired elements of all memory groups.
+     *
+     * @param ofGroup the number of the group that the result is about, or {@link MemoryGroups#ANY}
+     * @param thorough whether to check all slots, even if many have no expired element
+     * @param enough ends a search that has success
+     */
+    public ExpiryProgress search(int ofGroup, boolean thorough, long nowMs, BooleanSupplier enough) {
+        return search(ofGroup, thorough, WORK_MIN, nowMs, enough);
+    }
+
+    private ExpiryProgress search(int ofGroup, boolean thorough, int workMin, long nowMs, BooleanSupplier enough) {
+        group = ofGroup;
+        removedInGroup = 0;
+        blocked = false;
+        int inVain = 0;
+        int work = 0;
+        // the first database comes again at the end, for the slots before the one where the last search stopped
         for (int visited = 0; visited <= keyspace.databases(); visited++) {
-            slot = keyspace.expiresFields(database) && !keyspace.isCopy(database) ? nextDue(nowMs) : keyspace.slots();
-            while (slot < keyspace.slots()) {
-                slot += removeSome(nowMs) ? 0 : 1;
-                sum += removed;
-                if (outOfTime.getAsBoolean()) {
-                    return sum;
+            slot = keyspace.expiresFields(database) && !keyspace.isCopy(database) ? nextSlot() : keyspace.slots();
+            for (; slot < keyspace.slots(); slot = nextSlot()) {
+                if (keyspace.store(database, slot).earliestFieldExpiryMs() < nowMs) {
+                    slot += removeSome(nowMs) ? 0 : 1;
+                    inVain = 0;
+                    work += 1 + removed;
+                    if ((work >= workMin || blocked) && enough.getAsBoolean()) {
+                        return removedInGroup > 0 ? ExpiryProgress.UNFINISHED : result();
+                    }
+                } else if (thorough || ++inVain < USUAL_SLOTS) {
+                    slot++;
+                } else {
+                    return result();
                 }
-                slot = nextDue(nowMs);
             }
             slot = 0;
             database = (database + 1) % keyspace.databases();
         }
-        return sum;
+        return result();
     }
 
-    /** The next slot where an element may have expired, or the number of slots. */
-    private int nextDue(long nowMs) {
-        int next = keyspace.nextOfExpiringFields(database, slot);
-        while (next < keyspace.slots() && keyspace.store(database, next).earliestFieldExpiryMs() >= nowMs) {
-            next = keyspace.nextOfExpiringFields(database, next + 1);
-        }
-        return next;
+    private int nextSlot() {
+        return keyspace.nextOfExpiringFields(database, slot);
+    }
+
+    private ExpiryProgress result() {
+        return blocked ? ExpiryProgress.BLOCKED : ExpiryProgress.DONE;
     }
 
     /** Removes the elements of the slot that expired first. Returns whether more of its elements can be removed now. */
@@ -125,6 +165,7 @@ public final class ExpiredElements {
         StripeLock lock = keyspace.lock(slot);
         // if a long command holds the slot's lock, the elements of this slot are removed later
         if (!lock.tryLockBriefly()) {
+            blocked = true;
             return false;
         }
         try {
@@ -184,6 +225,7 @@ public final class ExpiredElements {
             value.noteDeadline();
         }
         if (removed > before) {
+            removedInGroup += MemoryGroups.covers(group, store, value.record()) ? removed - before : 0;
             tell(store, value, removal.event, key, name.length, fields.take());
         }
     }

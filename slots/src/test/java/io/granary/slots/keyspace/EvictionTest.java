@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -37,11 +41,10 @@ class EvictionTest {
     void theWorstGoFirstMoreOrLess(boolean clustered, EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(clustered)) {
             fill(fixture, policy);
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(policy, 10, 1);
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, policy, 10);
             long limit = fixture.keyspace.usedMemory() - 1_000 * 128;
             List<Integer> gone = new ArrayList<>();
-            boolean made = eviction.makeRoom(limit, NOW_MS, new Random(1), () -> false,
+            boolean made = eviction.makeRoom(fixture.above(limit), NOW_MS, new Random(1), () -> false,
                     (store, record) -> gone.add(Integer.parseInt(Fixture.text(store.key(record)))));
             assertThat(made).isTrue();
             assertThat(fixture.keyspace.usedMemory()).isLessThanOrEqualTo(limit);
@@ -59,12 +62,11 @@ class EvictionTest {
     void whoHasNoTimeLearnsAllTheSameThatNothingMayGo() {
         try (Fixture fixture = new Fixture(false)) {
             fill(fixture, EvictionPolicy.NOEVICTION);
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.NOEVICTION, 5, 1);
-            assertThat(eviction.makeRoom(1, NOW_MS, new Random(1), () -> true, (_, _) -> { })).isFalse();
-            eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-            assertThat(eviction.makeRoom(1, NOW_MS, new Random(1), () -> true, (_, _) -> { })).isTrue();
-            assertThat(fixture.keyspace.size(0)).isEqualTo(4_999);
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.NOEVICTION, 5);
+            assertThat(eviction.makeRoom(fixture.above(1), NOW_MS, new Random(1), () -> true, (_, _) -> { })).isFalse();
+            eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_RANDOM, 5);
+            assertThat(eviction.makeRoom(fixture.above(1), NOW_MS, new Random(1), () -> true, (_, _) -> { })).isTrue();
+            assertThat(fixture.keyspace.size(0)).as("one batch is evicted").isBetween(4_984L, 4_999L);
         }
     }
 
@@ -76,9 +78,8 @@ class EvictionTest {
                 SlotStore store = fixture.store(key);
                 assertThat(store.notes().bless(store.find(key.getBytes(StandardCharsets.US_ASCII)), true)).isTrue();
             }
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
-            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_LRU, 5);
+            assertThat(eviction.makeRoom(fixture.above(-1), NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
             assertThat(fixture.keyspace.size(0)).isEqualTo(3);
             assertThat(eviction.leftOnlyBlessed()).isTrue();
             assertThat(fixture.keyspace.blessedKeys()).isEqualTo(3);
@@ -92,9 +93,8 @@ class EvictionTest {
     void itFailsOnlyWhenNothingMayGoAnyMore(EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(true)) {
             fill(fixture, policy);
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(policy, 5, 1);
-            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, policy, 5);
+            assertThat(eviction.makeRoom(fixture.above(-1), NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
             long left = policy == EvictionPolicy.NOEVICTION ? 5_000 : policy.onlyVolatile() ? 2_500 : 0;
             assertThat(fixture.keyspace.size(0)).isEqualTo(left);
         }
@@ -120,10 +120,9 @@ class EvictionTest {
                 fixture.put("k" + i, "x");
             }
             fixture.put("rare", "x", NOW_MS);
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.VOLATILE_TTL, 5, 1);
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.VOLATILE_TTL, 5);
             long limit = fixture.keyspace.usedMemory() - 1;
-            assertThat(eviction.makeRoom(limit, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
+            assertThat(eviction.makeRoom(fixture.above(limit), NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
             assertThat(fixture.has("rare")).isFalse();
         }
     }
@@ -132,11 +131,10 @@ class EvictionTest {
     void itStopsWhenTheTimeIsUp() {
         try (Fixture fixture = new Fixture(false)) {
             fill(fixture, EvictionPolicy.ALLKEYS_LRU);
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_LRU, 5);
             int[] asked = new int[1];
-            assertThat(eviction.makeRoom(0, NOW_MS, new Random(1), () -> ++asked[0] > 10, (_, _) -> {})).isTrue();
-            assertThat(fixture.keyspace.size(0)).isBetween(4_989L, 4_999L);
+            assertThat(eviction.makeRoom(fixture.above(0), NOW_MS, new Random(1), () -> ++asked[0] > 10, (_, _) -> {})).isTrue();
+            assertThat(fixture.keyspace.size(0)).isBetween(5_000L - 11 * 16, 5_000L - 11);
         }
     }
 
@@ -148,10 +146,77 @@ class EvictionTest {
             }
             fixture.put("kept", "x");
             fixture.keyspace.store(1, 0).clear();
-            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-            assertThat(eviction.makeRoom(1_000, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_RANDOM, 5);
+            assertThat(eviction.makeRoom(fixture.above(1_000), NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
             assertThat(fixture.has("kept")).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBusySlotNeitherStopsTheEvictionNorRefusesAWrite(boolean clustered) throws Exception {
+        try (Fixture fixture = new Fixture(clustered)) {
+            fill(fixture, EvictionPolicy.ALLKEYS_LRU);
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_LRU, 5);
+            long limit = fixture.keyspace.usedMemory() / 2;
+            StripeLock busy = fixture.keyspace.lock(fixture.slot("0"));
+            busy.lock();
+            try {
+                assertThat(CompletableFuture.supplyAsync(
+                        () -> eviction.makeRoom(fixture.above(limit), NOW_MS, new Random(1), () -> false, (_, _) -> {}))
+                        .get(1, TimeUnit.MINUTES)).isTrue();
+            } finally {
+                busy.unlock();
+            }
+            assertThat(fixture.has("0")).isTrue();
+            assertThat(fixture.keyspace.usedMemory() <= limit).as("other slots have made room").isEqualTo(clustered);
+        }
+    }
+
+    @Test
+    void aKeyThatAnotherThreadHasUsedAMomentLaterIsNotTheOldest() {
+        try (Fixture fixture = new Fixture(false)) {
+            fixture.only().accessClock(fixture.put("old", "x"), AccessClock.lru(NOW_MS - 60_000));
+            fixture.only().accessClock(fixture.put("hot", "x"), AccessClock.lru(NOW_MS + 1000));
+            fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_LRU, 5)
+                    .makeRoom(() -> 1, NOW_MS, new Random(1), () -> true, (_, _) -> {});
+            assertThat(List.of("old", "hot")).filteredOn(fixture::has).containsExactly("hot");
+        }
+    }
+
+    /** The popularity of the keys follows Zipf's law. A tag puts every second key into one slot. */
+    @ParameterizedTest
+    @CsvSource({"false, 1, ''", "true, 1, ''", "true, 16, ''", "true, 16, {tag}"})
+    void theHitRateIsWithinOnePointOfExactLru(boolean clustered, int threads, String tag) {
+        int capacity = 5_000;
+        int requests = 150_000;
+        try (Fixture fixture = new Fixture(clustered)) {
+            Eviction.Settings settings = new Eviction.Settings(EvictionPolicy.ALLKEYS_LRU, 5, 1, 4096);
+            List<Eviction> evictions = IntStream.range(0, threads)
+                    .mapToObj(_ -> new Eviction(fixture.keyspace, MemoryGroups.ANY, settings, () -> true, () -> false)).toList();
+            Random trace = new Random(1);
+            Random random = new Random(2);
+            SequencedSet<String> exact = new LinkedHashSet<>();
+            int[] stored = new int[1];
+            int hits = 0;
+            int exactHits = 0;
+            for (int i = 0; i < requests; i++) {
+                int rank = (int) Math.pow(100_000, trace.nextDouble());
+                String key = (rank % 2 == 0 ? tag : "") + rank;
+                long nowMs = NOW_MS + i;
+                exactHits += exact.contains(key) ? 1 : 0;
+                exact.addLast(key);
+                if (exact.size() > capacity) {
+                    exact.removeFirst();
+                }
+                boolean hit = fixture.has(key);
+                hits += hit ? 1 : 0;
+                stored[0] += hit ? 0 : 1;
+                fixture.store(key).accessClock(fixture.put(key, "x"), AccessClock.lru(nowMs));
+                evictions.get(i % threads).makeRoom(() -> stored[0] - capacity, nowMs, random, () -> false, (_, _) -> stored[0]--);
+            }
+            System.out.println("hits: " + hits + ", with exact LRU: " + exactHits);
+            assertThat(hits).isGreaterThan(exactHits - requests / 100);
         }
     }
 
@@ -163,9 +228,9 @@ class EvictionTest {
             List<String> keys = IntStream.range(0, 100).mapToObj(Integer::toString).toList();
             keys.forEach(key -> fixture.put(key, "x", NOW_MS + Integer.parseInt(key)));
             AtomicBoolean allowed = new AtomicBoolean(true);
-            Eviction eviction = new Eviction(fixture.keyspace, allowed::get, () -> false);
-            eviction.configure(EvictionPolicy.VOLATILE_TTL, 20, 1);
-            eviction.makeRoom(0, NOW_MS, new Random(1), () -> true, (_, _) -> {});
+            Eviction eviction = new Eviction(fixture.keyspace, MemoryGroups.ANY,
+                    new Eviction.Settings(EvictionPolicy.VOLATILE_TTL, 20, 1, 0), allowed::get, () -> false);
+            eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> true, (_, _) -> {});
             assertThat(fixture.keyspace.size(0)).isEqualTo(99);
 
             for (String key : keys.stream().filter(fixture::has).toList()) {
@@ -176,7 +241,7 @@ class EvictionTest {
                     default -> allowed.set(false);
                 }
             }
-            eviction.makeRoom(0, NOW_MS, new Random(1), () -> false, (_, _) -> {});
+            eviction.makeRoom(fixture.above(0), NOW_MS, new Random(1), () -> false, (_, _) -> {});
 
             assertThat(fixture.keyspace.size(0)).isEqualTo(99);
         }

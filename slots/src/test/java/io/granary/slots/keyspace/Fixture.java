@@ -9,6 +9,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /** A keyspace for tests, spoken to in Strings; what is freed in it is poisoned. */
 final class Fixture implements AutoCloseable {
@@ -109,6 +110,15 @@ final class Fixture implements AutoCloseable {
         }
         store(key).remove(record, hash(key));
         return true;
+    }
+
+    Eviction eviction(int group, EvictionPolicy policy, int samples) {
+        return new Eviction(keyspace, group, new Eviction.Settings(policy, samples, 1, 0), () -> true, () -> false);
+    }
+
+    /** The bytes above a limit. */
+    LongSupplier above(long limit) {
+        return () -> keyspace.usedMemory() - limit;
     }
 
     /** A whole scan, {@code between} being run after each call. */

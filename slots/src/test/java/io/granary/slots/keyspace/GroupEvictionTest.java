@@ -49,11 +49,10 @@ class GroupEvictionTest {
                 fill(fixture, "cache", 2_000, policy);
                 int cache = number(fixture, "cache");
                 MemoryGroups groups = fixture.keyspace.groups();
-                Eviction eviction = Eviction.ofGroup(fixture.keyspace, cache, () -> true, () -> false);
-                eviction.configure(policy, 5, 1);
+                Eviction eviction = fixture.eviction(cache, policy, 5);
                 List<Integer> gone = new ArrayList<>();
                 long limit = groups.bytes(cache) * 3 / 4;
-                boolean made = eviction.makeRoom(() -> groups.bytes(cache) > limit, NOW_MS, new Random(1), () -> false, (store, record) -> {
+                boolean made = eviction.makeRoom(() -> groups.bytes(cache) - limit, NOW_MS, new Random(1), () -> false, (store, record) -> {
                     String key = Fixture.text(store.key(record));
                     assertThat(key).startsWith("cache:");
                     gone.add(Integer.parseInt(key.substring(6)));
@@ -81,9 +80,8 @@ class GroupEvictionTest {
             define(fixture, "cache", "queue");
             fill(fixture, "queue", 100_000, EvictionPolicy.ALLKEYS_LRU);
             fill(fixture, "cache", 10, EvictionPolicy.ALLKEYS_LRU);
-            Eviction eviction = Eviction.ofGroup(fixture.keyspace, number(fixture, "cache"), () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
-            assertThat(eviction.makeRoom(() -> true, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
+            Eviction eviction = fixture.eviction(number(fixture, "cache"), EvictionPolicy.ALLKEYS_LRU, 5);
+            assertThat(eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
             assertThat(fixture.keyspace.size(0)).isEqualTo(100_000);
         }
     }
@@ -94,11 +92,10 @@ class GroupEvictionTest {
             define(fixture, "cache", "queue");
             fill(fixture, "queue", 100_000, EvictionPolicy.ALLKEYS_LRU);
             fixture.put("cache:1", "x");
-            Eviction eviction = Eviction.ofGroup(fixture.keyspace, number(fixture, "cache"), () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
+            Eviction eviction = fixture.eviction(number(fixture, "cache"), EvictionPolicy.ALLKEYS_LRU, 5);
             int calls = 0;
             while (fixture.has("cache:1")) {
-                assertThat(eviction.makeRoom(() -> fixture.has("cache:1"), NOW_MS, new Random(1), () -> true, (_, _) -> { })).isTrue();
+                assertThat(eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> true, (_, _) -> { })).isTrue();
                 assertThat(++calls).isLessThan(1_000);
             }
             assertThat(calls).isGreaterThan(1);
@@ -111,9 +108,8 @@ class GroupEvictionTest {
             define(fixture, "cache");
             fill(fixture, "cache", 100, EvictionPolicy.ALLKEYS_LRU);
             fixture.keyspace.hidden().add(SlotSet.of(fixture.slot("cache:7")));
-            Eviction eviction = Eviction.ofGroup(fixture.keyspace, number(fixture, "cache"), () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-            assertThat(eviction.makeRoom(() -> true, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
+            Eviction eviction = fixture.eviction(number(fixture, "cache"), EvictionPolicy.ALLKEYS_RANDOM, 5);
+            assertThat(eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
             assertThat(fixture.has("cache:7")).isTrue();
             assertThat(fixture.has("cache:8")).isFalse();
         }
@@ -127,9 +123,8 @@ class GroupEvictionTest {
             fill(fixture, "other", 10, EvictionPolicy.ALLKEYS_LRU);
             define(fixture, "cache", "queue");
             assertThat(fixture.keyspace.isRegrouping()).isTrue();
-            Eviction eviction = Eviction.ofGroup(fixture.keyspace, MemoryGroups.DEFAULT, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
-            assertThat(eviction.makeRoom(() -> true, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
+            Eviction eviction = fixture.eviction(MemoryGroups.DEFAULT, EvictionPolicy.ALLKEYS_LRU, 5);
+            assertThat(eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> false, (_, _) -> { })).isFalse();
             assertThat(fixture.keyspace.size(0)).isEqualTo(2_000);
         }
     }

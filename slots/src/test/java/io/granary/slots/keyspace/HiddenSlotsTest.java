@@ -65,9 +65,11 @@ final class HiddenSlotsTest {
         put(HIDDEN, "hidden", 1000);
         keyspace.hidden().add(SlotSet.of(HIDDEN));
         assertThat(new ActiveExpiry(keyspace, () -> true, () -> 1).step(2000, () -> false, (_, _) -> { })).isZero();
-        Eviction eviction = new Eviction(keyspace, () -> true, () -> false);
-        eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-        assertThat(eviction.makeRoom(0, 2000, new SplittableRandom(1), () -> false, (_, _) -> { })).as("nothing may go").isFalse();
+        Eviction eviction = new Eviction(
+                keyspace, MemoryGroups.ANY, new Eviction.Settings(EvictionPolicy.ALLKEYS_RANDOM, 5, 1, 0), () -> true, () -> false);
+        assertThat(eviction.makeRoom(() -> 1, 2000, new SplittableRandom(1), () -> false, (_, _) -> { })).as("nothing may go").isFalse();
+        new ExpirySearch(keyspace, () -> true, () -> 1, new SplittableRandom(1), (_, _) -> { })
+                .run(MemoryGroups.ANY, true, 2000, () -> false);
         assertThat(keyspace.store(0, HIDDEN).size()).isOne();
         keyspace.hidden().remove(SlotSet.of(HIDDEN));
         assertThat(new ActiveExpiry(keyspace, () -> true, () -> 1).step(2000, () -> false, (_, _) -> { })).isOne();

@@ -106,8 +106,7 @@ class LargeValuesTest {
             KeyHash hash = new KeyHash(3, 4);
             this.tree = new FieldTree(fixture.keyspace.memory(), TreeKind.SET, hash);
             this.reader = new FieldTree(fixture.keyspace.memory(), TreeKind.SET, hash);
-            this.eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
+            this.eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_RANDOM, 5);
         }
 
         private SlotStore store(int database, String key) {
@@ -211,7 +210,7 @@ class LargeValuesTest {
 
         private void evict() {
             long limit = fixture.keyspace.usedMemory() - 1;
-            eviction.makeRoom(limit, 1_000, random, () -> false, (store, record) -> {
+            eviction.makeRoom(fixture.above(limit), 1_000, random, () -> false, (store, record) -> {
                 model.remove(store.database() + Fixture.text(store.key(record)));
                 evicted++;
             });

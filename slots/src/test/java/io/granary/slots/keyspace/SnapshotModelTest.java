@@ -73,8 +73,7 @@ class SnapshotModelTest {
             this.random = new Random(seed);
             this.clustered = fixture.clustered;
             this.expiry = new ActiveExpiry(fixture.keyspace, () -> true, () -> 1);
-            this.eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
-            eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
+            this.eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.ALLKEYS_RANDOM, 5);
             for (int i = 0; i < DATABASES; i++) {
                 model.add(new HashMap<>());
             }
@@ -206,7 +205,7 @@ class SnapshotModelTest {
         private void evict() {
             int[] tries = new int[1];
             long limit = fixture.keyspace.usedMemory() - 200;
-            eviction.makeRoom(limit, nowMs, random, () -> ++tries[0] == 10, (store, record) -> {
+            eviction.makeRoom(fixture.above(limit), nowMs, random, () -> ++tries[0] == 10, (store, record) -> {
                 gone(store, record);
                 evicted++;
             });

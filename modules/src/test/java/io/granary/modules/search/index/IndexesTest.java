@@ -6,6 +6,7 @@ import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
+import io.granary.slots.keyspace.MemoryGroups;
 import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
@@ -137,14 +138,15 @@ class IndexesTest {
         write(0, keys);
         assertThat(ask("*").items()).hasSize(1001);
         long limit = server.keyspace().usedMemory();
-        Eviction eviction = new Eviction(server.keyspace(), () -> true, () -> false);
-        eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
+        Eviction eviction = new Eviction(
+                server.keyspace(), MemoryGroups.ANY, new Eviction.Settings(EvictionPolicy.ALLKEYS_LRU, 5, 1, 0), () -> true, () -> false);
         Random random = new Random(1);
         long least = keys;
         for (int i = keys; i < 4 * keys; i += 100) {
             server.advance(1000);
             write(i, i + 100);
-            assertThat(eviction.makeRoom(limit, NOW_MS + (i - keys) * 10L, random, () -> false, (_, _) -> { })).isTrue();
+            assertThat(eviction.makeRoom(() -> server.keyspace().usedMemory() - limit, NOW_MS + (i - keys) * 10L, random,
+                    () -> false, (_, _) -> { })).isTrue();
             least = Math.min(least, server.keyspace().size(0));
             while (indexes(NOW_MS + (i - keys) * 10L).catchUp()) {
                 // a node does this in idle time

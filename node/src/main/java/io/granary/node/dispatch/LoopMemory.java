@@ -1,0 +1,149 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.client.Caller;
+import io.granary.node.condition.KeyRemover;
+import io.granary.node.condition.MemoryGuard;
+import io.granary.node.condition.NodeCondition;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.SlotStore;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets an event loop remove as much data as its clients add. Commands that add nothing remove nothing.
+ *
+ * <p><b>Limits.</b> All event loops write the counters of the used memory, so to read them is expensive. The first write of a batch reads
+ * them, and takes a small credit from the free bytes. Each write then subtracts what its slot has grown, and the counters are read again
+ * only when the credit is spent. So one event loop keeps a limit as exactly as Redis, and each further one may exceed it by its credit.
+ *
+ * <p><b>Expiry.</b> After some time with writes, the event loop samples keys. While many have expired, it removes them for up to twice the
+ * time that the writes have taken.
+ */
+final class LoopMemory implements AutoCloseable {
+
+    private static final long CREDIT_BYTES_MAX = 16 << 10;
+    private static final long SPENT = -1;
+
+    /** The time of writes between two searches for expired keys: usually, and while many have expired. */
+    private static final long CALM_NANOS = 2_000_000;
+    private static final long BEHIND_NANOS = 250_000;
+
+    /** The longest search. It is reached only after a batch that has taken at least half as long. */
+    private static final long SEARCH_NANOS_MAX = 40_000_000;
+
+    private final DispatchServices services;
+    private final NodeCondition condition;
+    private final MemoryGuard guard;
+    private final KeyRemover remover;
+    private final WrittenGroups writtenGroups;
+
+    /** Whether a command of the current batch may have added data, and to which memory groups, as bits. */
+    private boolean added;
+    private long written;
+
+    private long creditBytes = SPENT;
+
+    /** The store of the latest write, and its size before; null if the credit has been charged for that write. */
+    private @Nullable SlotStore store;
+    private long storeBytes;
+
+    /** The {@link MemoryGuard#version} at the end of the last batch. */
+    private int version;
+
+    private long writingNanos;
+    private boolean behind;
+
+    LoopMemory(DispatchServices services, RandomGenerator random) {
+        this.services = services;
+        condition = services.condition();
+        guard = services.memory();
+        remover = guard.newRemover(random);
+        writtenGroups = new WrittenGroups(services.keyspace(), services.table());
+        version = guard.version();
+    }
+
+    /** Whether a unit that may add data can run without a removal. The caller may hold locks. */
+    boolean hasRoom(Caller caller, Unit unit) {
+        added = true;
+        if (!condition.memoryLimited()) {
+            return true;
+        }
+        long groups = written | groupsOf(caller, unit);
+        if (isSpent() || groups != written || version != guard.version()) {
+            written = groups;
+            creditBytes = Math.min(guard.freeBytes(groups), CREDIT_BYTES_MAX);
+            if (creditBytes < 0) {
+                return false;
+            }
+        }
+        SlotStore only = unit.locksItsSlot() && unit.command().hasOneKey()
+                ? services.keyspace().storeIfPresent(caller.database(), unit.slot()) : null;
+        if (only == null) {
+            creditBytes = SPENT;
+        } else {
+            store = only;
+            storeBytes = only.bytes();
+        }
+        return true;
+    }
+
+    /** Charges the credit for the latest write. */
+    private boolean isSpent() {
+        if (store != null) {
+            creditBytes -= Math.max(0, store.bytes() - storeBytes);
+            store = null;
+        }
+        return creditBytes < 0;
+    }
+
+    private long groupsOf(Caller caller, Unit unit) {
+        return guard.groups().active() ? writtenGroups.of(caller, unit) : 0;
+    }
+
+    /** Makes room for a unit that may add data. Returns its error if there is none. No lock is held. */
+    @Nullable CommandException refusal(Caller caller, Unit unit) {
+        long groups = groupsOf(caller, unit);
+        added = true;
+        written |= groups;
+        creditBytes = SPENT;
+        return remover.refusal(groups);
+    }
+
+    /** Removes keys after a batch that has taken so long, so that the next request finds the node within its limits. No lock is held. */
+    void afterBatch(long nanos) {
+        if ((added || version != guard.version()) && !condition.halted()) {
+            try {
+                keepLimits();
+                expire(added ? nanos : 0);
+            } catch (RuntimeException | Error fault) {
+                services.faults().fatal("expiry or eviction", fault);
+            }
+            added = false;
+            written = 0;
+            creditBytes = SPENT;
+        }
+    }
+
+    private void keepLimits() {
+        boolean spent = isSpent();
+        if (version != guard.version()) {
+            version = guard.version();
+            remover.enforceLimits();
+        } else if (spent && condition.memoryLimited()) {
+            remover.refusal(written);
+        }
+    }
+
+    private void expire(long nanos) {
+        writingNanos += nanos;
+        if (writingNanos >= (behind ? BEHIND_NANOS : CALM_NANOS)) {
+            writingNanos = 0;
+            behind = remover.expire(Math.clamp(2 * nanos, 2 * BEHIND_NANOS, SEARCH_NANOS_MAX));
+        }
+    }
+
+    @Override
+    public void close() {
+        remover.close();
+    }
+}
