@@ -10,7 +10,7 @@ import hashlib
 @dataclasses.dataclass(frozen=True)
 class Row:
     name: str
-    step: str               # the requests that are measured together
+    step: str | list        # the requests that are measured together; a list is a mix, from which each step is drawn
     fill: str = ""          # sent once for each KEY at the beginning
     keys: int = 200_000
     refill: str = ""        # sent before each turn, once for each of its steps; not measured
@@ -22,6 +22,13 @@ class Row:
     crowd: int = 0          # further clients, which read all that arrives
     crowd_sends: str = ""   # the request of each of them
     crowd_repeats: bool = False
+    greeting: str = ""      # what each client sends after its login
+    directives: dict = dataclasses.field(default_factory=dict)
+    of_granary: dict = dataclasses.field(default_factory=dict)      # directives that only Granary gets
+    at_replica: bool = False    # the clients read from the replica
+    standalone: bool = False    # Granary's clients use the standalone port
+    scraped: bool = False       # the metrics are fetched in each turn
+    waits: bool = False         # the clients of other servers end each pipeline with WAIT
 
 
 SCRIPTS = {}
@@ -36,56 +43,73 @@ def script(text):
 
 VALUE = "v" * 64
 JOB = """'{"class":"MailJob","args":[1,2,"three"],"queue":"default","retry":true,"jid":"b4a577edbccf1d805744efa9","tries":1}'"""
-GET, SET = "GET key:KEY", f"SET key:KEY {VALUE}"
-SMALL_HASH = f"HSET user:KEY visits 1 name {VALUE[:20]} mail {VALUE[:30]} seen ANY"
-LONGER_HASH = "HSET user:KEY " + " ".join(f"field:{i:03} {VALUE[:20]}" for i in range(100))
-LARGE_HASH = f"HSET hash field:KEY {VALUE}"
-LARGE_SET = "SADD set member:KEY"
-LARGE_SORTED_SET = "ZADD ranking ANY member:KEY"
-PUSH = f"LPUSH list {VALUE}"
-APPEND = f"XADD stream MAXLEN ~ 10000 * text {VALUE} count 1"
-GEOADD = "GEOADD places 13.DIGITS 52.DIGITS place:KEY"
+GET, SET = "GET app:key:KEY", f"SET app:key:KEY {VALUE}"
+SMALL_HASH = f"HSET app:user:KEY visits 1 name {VALUE[:20]} mail {VALUE[:30]} seen ANY"
+LONGER_HASH = "HSET app:user:KEY " + " ".join(f"field:{i:03} {VALUE[:20]}" for i in range(100))
+LARGE_HASH = f"HSET app:hash field:KEY {VALUE}"
+LARGE_SET = "SADD app:set member:KEY"
+LARGE_SORTED_SET = "ZADD app:ranking ANY member:KEY"
+PUSH = f"LPUSH app:list {VALUE}"
+APPEND = f"XADD app:stream MAXLEN ~ 10000 * text {VALUE} count 1"
+GEOADD = "GEOADD app:places 13.DIGITS 52.DIGITS place:KEY"
+TEN_KEYS = [f"app:{{KEY}}:{i}" for i in range(10)]
+
+COMMON = [*[GET] * 6, *[f"{SET} EX 600"] * 3, "INCR app:count:KEY", "HSET app:user:KEY name x visits 1", "HGETALL app:user:KEY",
+          "EXPIRE app:user:KEY 600", LARGE_SORTED_SET, "ZSCORE app:ranking member:KEY", PUSH, "RPOP app:list", LARGE_SET, APPEND]
+OTHERS = ["EXISTS app:key:KEY", "TTL app:key:KEY", "GETEX app:key:KEY EX 600", f"SETEX app:key:KEY 600 {VALUE}", "DEL app:key:KEY",
+          "UNLINK app:lock:KEY", "SET app:lock:KEY STEP NX PX 30000", "MGET app:{KEY}:a app:{KEY}:b", "MSET app:{KEY}:a 1 app:{KEY}:b 2",
+          "HMGET app:user:KEY name visits", "HINCRBY app:user:KEY visits 1", "HDEL app:user:KEY name", "SADD app:tags:KEY red green",
+          "SMEMBERS app:tags:KEY", "SREM app:tags:KEY red", "ZINCRBY app:ranking 1 member:KEY", "ZREVRANGE app:ranking 0 9 WITHSCORES",
+          "ZREM app:ranking member:KEY", "RPUSH app:recent:KEY STEP ; LTRIM app:recent:KEY -10 -1", "LRANGE app:recent:KEY 0 -1",
+          "INCRBYFLOAT app:sum:KEY 0.5", "PUBLISH news STEP", "TIME"]
+CACHE = [*[GET] * 20, *(f"SET app:key:KEY {'v' * size} EX 600" for size in [50] * 5 + [300] * 3 + [2000, 4000])]
+PROMISE = {"cluster-write-quorum": "majority", "cluster-linearizable-reads": "yes", "cluster-replica-exclusion": "yes"}
 
 RATE_LIMIT = script("local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n")
 RECODE = script("local job = cjson.decode(ARGV[1]) job.tries = job.tries + 1 return redis.call('SET', KEYS[1], cjson.encode(job))")
 ADDITIONS = script("local sum = 0 for i = 1, 1000 do sum = sum + i end return sum")
 UNLOCK = script("if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0")
 ADD_JOB = script("""
-local id = redis.call('INCR', 'jobs:id')
+local id = redis.call('INCR', 'app:{jobs}:id')
 local options = cmsgpack.unpack(cmsgpack.pack({attempts = 3, delay = 0}))
-redis.call('HSET', 'jobs:' .. id, 'name', 'mail', 'data', ARGV[1], 'options', cjson.encode(options), 'added', ARGV[2])
-redis.call('LPUSH', 'jobs:waiting', id)
-redis.call('ZADD', 'jobs:marker', 0, '0')
-redis.call('XADD', 'jobs:events', 'MAXLEN', '~', 10000, '*', 'event', 'waiting', 'job', id)
+redis.call('HSET', 'app:{jobs}:' .. id, 'name', 'mail', 'data', ARGV[1], 'options', cjson.encode(options), 'added', ARGV[2])
+redis.call('LPUSH', 'app:{jobs}:waiting', id)
+redis.call('ZADD', 'app:{jobs}:marker', 0, '0')
+redis.call('XADD', 'app:{jobs}:events', 'MAXLEN', '~', 10000, '*', 'event', 'waiting', 'job', id)
 return id""")
 TAKE_JOB = script("""
-redis.call('ZRANGEBYSCORE', 'jobs:delayed', 0, ARGV[1], 'LIMIT', 0, 1000)
-local id = redis.call('RPOPLPUSH', 'jobs:waiting', 'jobs:active')
-redis.call('SET', 'jobs:' .. id .. ':lock', ARGV[1], 'PX', 30000)
-redis.call('HINCRBY', 'jobs:' .. id, 'attempts', 1)
-redis.call('XADD', 'jobs:events', 'MAXLEN', '~', 10000, '*', 'event', 'active', 'job', id)
-return redis.call('HGETALL', 'jobs:' .. id)""")
+redis.call('ZRANGEBYSCORE', 'app:{jobs}:delayed', 0, ARGV[1], 'LIMIT', 0, 1000)
+local id = redis.call('RPOPLPUSH', 'app:{jobs}:waiting', 'app:{jobs}:active')
+redis.call('SET', 'app:{jobs}:' .. id .. ':lock', ARGV[1], 'PX', 30000)
+redis.call('HINCRBY', 'app:{jobs}:' .. id, 'attempts', 1)
+redis.call('XADD', 'app:{jobs}:events', 'MAXLEN', '~', 10000, '*', 'event', 'active', 'job', id)
+return redis.call('HGETALL', 'app:{jobs}:' .. id)""")
 FINISH_JOB = script("""
-local id = redis.call('LINDEX', 'jobs:active', -1)
-redis.call('LREM', 'jobs:active', -1, id)
-redis.call('DEL', 'jobs:' .. id .. ':lock')
-redis.call('HSET', 'jobs:' .. id, 'result', 'null', 'finished', ARGV[1])
-redis.call('ZADD', 'jobs:completed', ARGV[1], id)
-for _, old in ipairs(redis.call('ZREVRANGE', 'jobs:completed', 1000, -1)) do redis.call('DEL', 'jobs:' .. old) end
-redis.call('ZREMRANGEBYRANK', 'jobs:completed', 0, -1001)
-return redis.call('XADD', 'jobs:events', 'MAXLEN', '~', 10000, '*', 'event', 'completed', 'job', id)""")
+local id = redis.call('LINDEX', 'app:{jobs}:active', -1)
+redis.call('LREM', 'app:{jobs}:active', -1, id)
+redis.call('DEL', 'app:{jobs}:' .. id .. ':lock')
+redis.call('HSET', 'app:{jobs}:' .. id, 'result', 'null', 'finished', ARGV[1])
+redis.call('ZADD', 'app:{jobs}:completed', ARGV[1], id)
+for _, old in ipairs(redis.call('ZREVRANGE', 'app:{jobs}:completed', 1000, -1)) do redis.call('DEL', 'app:{jobs}:' .. old) end
+redis.call('ZREMRANGEBYRANK', 'app:{jobs}:completed', 0, -1001)
+return redis.call('XADD', 'app:{jobs}:events', 'MAXLEN', '~', 10000, '*', 'event', 'completed', 'job', id)""")
 
 
 def consumer(name, entries):
     ids = [f"STEP-{i}" for i in range(entries)]
-    return Row(name, f"XREADGROUP GROUP group worker COUNT {entries} STREAMS stream > ; XACK stream group {' '.join(ids)}",
-               "XGROUP CREATE stream group 0 MKSTREAM", keys=1, clients=1,
-               refill=" ; ".join(f"XADD stream MAXLEN ~ 500000 {id} text {VALUE[:20]}" for id in ids))
+    return Row(name, f"XREADGROUP GROUP group worker COUNT {entries} STREAMS app:stream > ; XACK app:stream group {' '.join(ids)}",
+               "XGROUP CREATE app:stream group 0 MKSTREAM", keys=1, clients=1,
+               refill=" ; ".join(f"XADD app:stream MAXLEN ~ 500000 {id} text {VALUE[:20]}" for id in ids))
 
 
 def values_of(kilobytes):
-    write = f"SET key:KEY {'v' * kilobytes * 1024}"
-    return [Row(f"{step[:3]} of {kilobytes} KB", step, write, keys=500, pipeline=1) for step in (GET, write)]
+    write = f"SET app:key:KEY {'v' * kilobytes * 1024}"
+    steps = {"GET": GET, "SET": write, "three GETs for each SET": [GET, GET, GET, write]}
+    return [Row(f"{name} of {kilobytes} KB", step, write, keys=500, clients=50, pipeline=1) for name, step in steps.items()]
+
+
+def common(name, **options):
+    return Row(name, COMMON, f"{SET} EX 600 ; INCR app:count:KEY ; HSET app:user:KEY name x visits 1", keys=20_000, **options)
 
 
 def crowds(name, step, request, **options):
@@ -93,51 +117,75 @@ def crowds(name, step, request, **options):
 
 
 TABLES = {
+    "mixes": [
+        common("twelve common commands"),
+        common("twelve common commands, pipeline 2", pipeline=2),
+        Row("23 other commands", OTHERS, SET, keys=20_000),
+        Row("MULTI, INCR, EXPIRE, EXEC", "MULTI ; INCR app:count:KEY ; EXPIRE app:count:KEY 600 ; EXEC", keys=20_000, pipeline=4),
+        Row("a full cache", CACHE, f"SET app:key:KEY {'v' * 700} EX 600", keys=150_000, directives={"maxmemory": "40mb"}),
+    ],
+    "settings": [
+        common("none"),
+        common("append-only file", directives={"appendonly": "yes"}),
+        common("TLS", tls=True),
+        common("RESP3", greeting="HELLO 3"),
+        common("READONLY", greeting="READONLY"),
+        common("tracking", greeting="HELLO 3 ; CLIENT TRACKING ON"),
+        common("keyspace events", directives={"notify-keyspace-events": "KEA"}, crowd=1, crowd_sends="SUBSCRIBE __keyevent@0__:hset"),
+        common("LFU", directives={"maxmemory-policy": "allkeys-lfu"}),
+        common("metrics, scraped in each turn", scraped=True),
+        common("Granary: standalone port", standalone=True),
+        common("Granary: a memory group", of_granary={"memory-group": "cache pattern app:key:* limit 500mb policy allkeys-lru"}),
+        common("Granary: the promise", of_granary=PROMISE),
+        common("Granary: the promise; Valkey: WAIT", of_granary=PROMISE, waits=True),
+    ],
     "commands": [
         Row("GET", GET, SET),
         Row("SET", SET, SET),
         Row("SET with EX", f"{SET} EX 600", f"{SET} EX 600"),
-        Row("INCR", "INCR count:KEY", "INCR count:KEY"),
-        Row("MGET of 10 keys", "MGET" + " key:ANY" * 10, SET),
-        Row("EXPIRE", "EXPIRE key:KEY 900", f"{SET} EX 600"),
-        Row("SETBIT", "SETBIT bits:KEY 77 1", "SETBIT bits:KEY 77 1"),
-        Row("PFADD", "PFADD visitors KEY", "PFADD visitors KEY"),
+        Row("INCR", "INCR app:count:KEY", "INCR app:count:KEY"),
+        Row("MGET of 10 keys", "MGET " + " ".join(TEN_KEYS), "MSET " + " ".join(f"{key} {VALUE}" for key in TEN_KEYS), keys=20_000),
+        Row("EXPIRE", "EXPIRE app:key:KEY 900", f"{SET} EX 600"),
+        Row("SETBIT", "SETBIT app:bits:KEY 77 1", "SETBIT app:bits:KEY 77 1"),
+        Row("PFADD", "PFADD app:visitors KEY", "PFADD app:visitors KEY"),
         Row("HSET of 4 fields, small hashes", SMALL_HASH, SMALL_HASH, keys=50_000),
-        Row("HGETALL, small hashes", "HGETALL user:KEY", SMALL_HASH, keys=50_000),
-        Row("HINCRBY, small hashes", "HINCRBY user:KEY visits 1", SMALL_HASH, keys=50_000),
-        Row("HGET, hashes of 100 fields", "HGET user:KEY field:050", LONGER_HASH, keys=1000),
+        Row("HGETALL, small hashes", "HGETALL app:user:KEY", SMALL_HASH, keys=50_000),
+        Row("HINCRBY, small hashes", "HINCRBY app:user:KEY visits 1", SMALL_HASH, keys=50_000),
+        Row("HGET, hashes of 100 fields", "HGET app:user:KEY field:050", LONGER_HASH, keys=1000),
         Row("HSET, large hash", LARGE_HASH, LARGE_HASH),
         Row("SADD, large set", LARGE_SET, LARGE_SET),
-        Row("SISMEMBER, large set", "SISMEMBER set member:KEY", LARGE_SET),
-        Row("ZADD, sorted sets of 60", "ZADD ranking:KEY ANY member:ANY", keys=60),
-        Row("ZADD of fractions, sorted sets of 60", "ZADD ranking:KEY 0.DIGITS member:ANY", keys=60),
+        Row("SISMEMBER, large set", "SISMEMBER app:set member:KEY", LARGE_SET),
+        Row("ZADD, sorted sets of 60", "ZADD app:ranking:KEY ANY member:ANY", keys=60),
+        Row("ZADD of fractions, sorted sets of 60", "ZADD app:ranking:KEY 0.DIGITS member:ANY", keys=60),
         Row("ZADD, large sorted set", LARGE_SORTED_SET, LARGE_SORTED_SET),
-        Row("ZINCRBY, large sorted set", "ZINCRBY ranking 1 member:KEY", LARGE_SORTED_SET),
-        Row("ZRANK, large sorted set", "ZRANK ranking member:KEY", LARGE_SORTED_SET),
-        Row("ZRANGEBYSCORE of 10", "ZRANGEBYSCORE ranking ANY +inf WITHSCORES LIMIT 0 10", LARGE_SORTED_SET),
+        Row("ZINCRBY, large sorted set", "ZINCRBY app:ranking 1 member:KEY", LARGE_SORTED_SET),
+        Row("ZRANK, large sorted set", "ZRANK app:ranking member:KEY", LARGE_SORTED_SET),
+        Row("ZRANGEBYSCORE of 10", "ZRANGEBYSCORE app:ranking ANY +inf WITHSCORES LIMIT 0 10", LARGE_SORTED_SET),
         Row("GEOADD", GEOADD, GEOADD),
-        Row("LPUSH", PUSH, refill="RPOP list"),
-        Row("RPOP", "RPOP list", refill=PUSH),
-        Row("LRANGE of 100", "LRANGE list 0 99", PUSH, keys=10_000),
+        Row("LPUSH", PUSH, refill="RPOP app:list"),
+        Row("RPOP", "RPOP app:list", refill=PUSH),
+        Row("LRANGE of 100", "LRANGE app:list 0 99", PUSH, keys=10_000),
         Row("XADD", APPEND),
-        Row("XRANGE of 10", "XRANGE stream - + COUNT 10", APPEND, keys=10_000),
+        Row("XRANGE of 10", "XRANGE app:stream - + COUNT 10", APPEND, keys=10_000),
     ],
     "applications": [
-        Row("rate limit in Lua", f"{RATE_LIMIT} 1 limit:KEY 60000", keys=50_000),
-        Row("cjson in Lua", f"{RECODE} 1 job:KEY {JOB}", keys=50_000),
+        Row("rate limit in Lua", f"{RATE_LIMIT} 1 app:limit:KEY 60000", keys=50_000),
+        Row("cjson in Lua", f"{RECODE} 1 app:job:KEY {JOB}", keys=50_000),
         Row("1,000 additions in Lua", f"{ADDITIONS} 0"),
-        Row("lock and unlock", f"SET lock:KEY STEP NX PX 30000 ; {UNLOCK} 1 lock:KEY STEP", pipeline=8),
-        Row("session with MULTI", "HGETALL user:KEY ; MULTI ; HSET user:KEY seen STEP ; EXPIRE user:KEY 1800 ; EXEC", SMALL_HASH,
-            keys=50_000, pipeline=4),
-        Row("job as in Sidekiq", f"MULTI ; SADD queues default ; LPUSH queue:default {JOB} ; EXEC ; BRPOP queue:urgent queue:default 2",
+        Row("lock and unlock", f"SET app:lock:KEY STEP NX PX 30000 ; {UNLOCK} 1 app:lock:KEY STEP", pipeline=8),
+        Row("session with MULTI", "HGETALL app:user:KEY ; MULTI ; HSET app:user:KEY seen STEP ; EXPIRE app:user:KEY 1800 ; EXEC",
+            SMALL_HASH, keys=50_000, pipeline=4),
+        Row("job as in Sidekiq", f"MULTI ; SADD app:{{queue}}:all default ; LPUSH app:{{queue}}:default {JOB} ; EXEC"
+            " ; BRPOP app:{queue}:urgent app:{queue}:default 2", pipeline=4),
+        Row("job as in BullMQ", f"{ADD_JOB} 1 app:{{jobs}} {JOB} STEP ; {TAKE_JOB} 1 app:{{jobs}} STEP ; {FINISH_JOB} 1 app:{{jobs}} STEP",
             pipeline=4),
-        Row("job as in BullMQ", f"{ADD_JOB} 0 {JOB} STEP ; {TAKE_JOB} 0 STEP ; {FINISH_JOB} 0 STEP", pipeline=4),
         consumer("XREADGROUP and XACK of 1", 1),
         consumer("XREADGROUP and XACK of 10", 10),
     ],
     "connections": [
         Row("GET, pipeline 50", GET, SET, pipeline=50),
         Row("SET, pipeline 50", SET, SET, pipeline=50),
+        Row("GET at the replica", GET, SET, keys=50_000, greeting="READONLY", at_replica=True),
         Row("GET, no pipeline", GET, SET, keys=50_000, pipeline=1),
         Row("SET, no pipeline", SET, SET, keys=50_000, pipeline=1),
         Row("GET, one client", GET, SET, keys=1000, pipeline=1, clients=1),
@@ -151,8 +199,8 @@ TABLES = {
         Row("PUBLISH to 100, pipeline 16", f"PUBLISH news {VALUE}", clients=1, crowd=100, crowd_sends="SUBSCRIBE news"),
     ],
     "crowds": [
-        *crowds("workers in BRPOP: LPUSH", PUSH, "BRPOP list 0", pipeline=1, crowd_repeats=True),
-        *crowds("clients watch the key: SET", f"SET key {VALUE}", "WATCH key"),
+        *crowds("workers in BRPOP: LPUSH", PUSH, "BRPOP app:list 0", pipeline=1, crowd_repeats=True),
+        *crowds("clients watch the key: SET", f"SET app:key {VALUE}", "WATCH app:key"),
         *crowds("other patterns: PUBLISH", f"PUBLISH news {VALUE}", "PSUBSCRIBE user:STEP:*"),
     ],
 }

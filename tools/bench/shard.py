@@ -1,0 +1,77 @@
+"""A shard as users run it: a primary in cluster mode, its replica, a memory limit, and a user with key patterns."""
+import http.client
+import json
+
+from nodes import SLOTS, Node, wait_until
+from pair import thread_times
+
+LOGIN = "AUTH app password"
+# The ports of a shard, counted from the primary's.
+REPLICA, TLS, STANDALONE, METRICS, PORTS = range(1, 6)
+# What redis_exporter asks a server for each scrape.
+EXPORTER = ["CONFIG GET *", "INFO ALL", "CLUSTER INFO", "LATENCY LATEST", "LATENCY HISTOGRAM", "SLOWLOG LEN", "SLOWLOG GET 1"]
+
+
+class Shard:
+    """Its nodes run on core 0, and the stack ends them. If single is true, it is one node without cluster mode, limit and patterns."""
+
+    def __init__(self, stack, program, port, tls_directives, single):
+        common = [] if single else ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--maxmemory", "1gb",
+                                    "--maxmemory-policy", "allkeys-lru"]
+        tls = ["--tls-port", str(port + TLS), *tls_directives] if tls_directives else []
+        self.primary = Node(stack, program, port, *common, *tls, cores="0")
+        self.replica = None if single else Node(stack, program, port + REPLICA, *common, cores="0")
+        self.nodes = [self.primary] if single else [self.primary, self.replica]
+        self.is_granary = "granary_version" in self.primary.info("server")
+        if self.replica:
+            self._form()
+        for node in self.nodes:
+            node.ask("ACL SETUSER app on >password &* +@all", "~*" if single else "-@admin ~cache:* ~app:*")
+
+    def _form(self):
+        self.primary.ask("CLUSTER ADDSLOTSRANGE 0", SLOTS - 1)
+        self.replica.ask("CLUSTER MEET 127.0.0.1", self.primary.port)
+        wait_until(lambda: all("cluster_state:ok" in node.ask("CLUSTER INFO") for node in self.nodes), "the cluster has formed")
+        self.replica.ask("CLUSTER REPLICATE", self.primary.ask("CLUSTER MYID"))
+        wait_until(lambda: self.replica.info("replication").get("master_link_status") == "up", "the replica is connected")
+
+    def configure(self, stack, directives, nodes=None):
+        """Sets directives until the stack ends."""
+        for name, value in directives.items():
+            for node in nodes or self.nodes:
+                stack.callback(node.ask, "CONFIG SET", name, json.dumps(node.ask("CONFIG GET", name)[1]))
+                node.ask("CONFIG SET", name, json.dumps(str(value)))
+
+    def open_port(self, stack, directive, offset):
+        self.configure(stack, {directive: self.primary.port + offset}, [self.primary])
+        return self.primary.port + offset
+
+    def scraper(self, stack):
+        """A function that fetches the primary's metrics: from Granary's port, or as an exporter does."""
+        if not self.is_granary:
+            return lambda: [self.primary.ask(request) for request in EXPORTER]
+        connection = http.client.HTTPConnection("127.0.0.1", self.open_port(stack, "metrics-port", METRICS))
+        stack.callback(connection.close)
+        return lambda: connection.request("GET", "/metrics") or connection.getresponse().read()
+
+    def offset(self):
+        return int(self.primary.info("replication")["master_repl_offset"])
+
+    def await_replica(self):
+        if self.replica:
+            self.primary.ask("INCR turns")
+            if self.primary.ask("WAIT 1 60000") != 1:
+                raise SystemExit(f"the replica on port {self.replica.port} does not follow")
+
+    def spends(self, work):
+        """The nanoseconds that each node runs during some work without its compilers, and those of all compilers."""
+        before = [thread_times(node.process.pid) for node in self.nodes]
+        work()
+        spent, compiling = [0] * len(self.nodes), 0
+        for i, node in enumerate(self.nodes):
+            for thread, now in thread_times(node.process.pid).items():
+                if thread[1]:
+                    compiling += now - before[i].get(thread, 0)
+                else:
+                    spent[i] += now - before[i].get(thread, 0)
+        return spent, compiling
