@@ -31,6 +31,7 @@ import io.granary.node.Node;
 import io.granary.node.fault.NodeThreads;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.granary.slots.Slot;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.sources.SourceDefinition;
@@ -79,7 +80,7 @@ class ArchitectureTest {
             "java.util.function.Predicate", "java.util.regex.Pattern", "java.nio.charset.Charset", "java.nio.ByteOrder",
             "java.nio.file.Path", "java.time.Duration", "java.time.Instant", "java.time.ZoneId",
             "java.time.format.DateTimeFormatter", "java.math.BigDecimal", "java.math.BigInteger", "java.math.MathContext",
-            "java.lang.invoke.VarHandle", "java.lang.invoke.MethodHandle", "java.lang.foreign.Linker",
+            "java.lang.Class", "java.lang.invoke.VarHandle", "java.lang.invoke.MethodHandle", "java.lang.foreign.Linker",
             "java.lang.foreign.MemoryLayout", "java.lang.foreign.StructLayout", "java.lang.foreign.MemorySegment",
             "org.slf4j.Logger", "io.netty.util.AttributeKey");
 
@@ -270,13 +271,14 @@ class ArchitectureTest {
                         resideInAPackage("io.netty.buffer..").or(resideInAPackage("io.netty.util.."))))));
     }
 
-    /** Other classes hold offsets into a segment, whose bounds the JVM checks. So they cannot touch memory outside of it. */
+    /** Other classes hold offsets into a segment, whose bounds the JVM or {@link Segments} checks. So they stay inside of it. */
     @Test
     void onlyTheAllocatorMakesMemoryOfAnAddress() {
         check(noClasses().that(not(name(NativeMemory.class.getName()))).should().accessTargetWhere(describe("chooses its own bounds",
                 access -> access.getTargetOwner().isEquivalentTo(MemorySegment.class)
                         && Set.of("ofAddress", "reinterpret").contains(access.getName()))));
-        check(noClasses().should().dependOnClassesThat().haveNameMatching("(sun|jdk.internal).misc.Unsafe|io.netty.util.internal.PlatformDependent"));
+        check(noClasses().that(not(name(Segments.class.getName()))).should().dependOnClassesThat()
+                .haveNameMatching("(sun|jdk.internal).misc.Unsafe|io.netty.util.internal.PlatformDependent"));
     }
 
     @Test

@@ -1,10 +1,14 @@
 package io.granary.resp;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * otherwise opens a new one.
  */
 public final class ReplyBuffer implements AutoCloseable {
-
     /** The size of a chunk in bytes. A socket can accept this amount in one write without waste. */
     public static final int CHUNK_BYTES = 64 * 1024;
 
@@ -29,8 +32,6 @@ public final class ReplyBuffer implements AutoCloseable {
     public static final long WATCHED_BYTES = 1 << 20;
 
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfShort PAIR = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final short LINE_END = '\n' << 8 | '\r';
 
     private final ByteBufAllocator allocator;
@@ -59,7 +60,7 @@ public final class ReplyBuffer implements AutoCloseable {
 
     /** Whether the first reply in the buffer is an error. False if the buffer is empty. */
     public boolean beginsWithError() {
-        return size() > 0 && (full.isEmpty() ? segment.get(BYTE, 0) : full.getFirst().getByte(0)) == '-';
+        return size() > 0 && (full.isEmpty() ? getByte(segment, 0) : full.getFirst().getByte(0)) == '-';
     }
 
     /** Makes room for {@code bytes} contiguous bytes, at most {@link #CHUNK_BYTES}. */
@@ -107,12 +108,12 @@ public final class ReplyBuffer implements AutoCloseable {
 
     /** Writes one byte. The caller must have called {@link #ensure}. */
     void put(int b) {
-        segment.set(BYTE, position++, (byte) b);
+        setByte(segment, position++, (byte) b);
     }
 
     /** Writes a line end. The caller must have called {@link #ensure}. */
     void putLineEnd() {
-        segment.set(PAIR, position, LINE_END);
+        setShort(segment, position, LINE_END);
         position += 2;
     }
 
@@ -121,18 +122,18 @@ public final class ReplyBuffer implements AutoCloseable {
      * #ensure} for all eight bytes.
      */
     void putWord(long word, int length) {
-        segment.set(WORD, position, word);
+        setLong(segment, position, word);
         position += length;
     }
 
     /** Writes a decimal integer. The caller must have called {@link #ensure} for {@link Decimal#MAX_BYTES} bytes. */
     void putDecimal(long value) {
-        position = Decimal.write(value, segment, position);
+        position = (int) Decimal.write(value, segment, position);
     }
 
     /** Writes bytes of a native segment. The caller must have called {@link #ensure} for all of them. */
     void putWhole(MemorySegment source, long offset, int length) {
-        MemorySegment.copy(source, offset, segment, position, length);
+        Segments.copy(source, offset, segment, position, length);
         position += length;
     }
 
@@ -143,7 +144,7 @@ public final class ReplyBuffer implements AutoCloseable {
         while (left > 0) {
             ensure(1);
             int part = (int) Math.min(left, limit - position);
-            MemorySegment.copy(source, from, segment, position, part);
+            Segments.copy(source, from, segment, position, part);
             position += part;
             from += part;
             left -= part;
@@ -211,7 +212,7 @@ public final class ReplyBuffer implements AutoCloseable {
         }
         int from = (int) (mark - fullBytes);
         if (mark >= fullBytes && limit - position >= header.length) {
-            MemorySegment.copy(segment, from, segment, from + (long) header.length, position - from);
+            Segments.copy(segment, from, segment, from + (long) header.length, position - from);
             MemorySegment.copy(header, 0, segment, BYTE, from, header.length);
             position += header.length;
             return;

@@ -1,5 +1,7 @@
 package io.granary.resp;
 
+import static io.granary.resp.Segments.getByte;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +12,6 @@ import java.util.Arrays;
  * instance for all requests, so a request allocates nothing. Code that needs a request after the command has run must copy it.
  */
 public final class Request {
-
     /**
      * The maximum length of an argument that can be copied to the heap as a whole. Values may be much longer, but they are
      * never copied to the heap.
@@ -56,7 +57,7 @@ public final class Request {
 
     /** Byte {@code j} of argument {@code i}. */
     public byte at(int i, int j) {
-        return bytes.get(ValueLayout.JAVA_BYTE, offset(i) + (long) j);
+        return getByte(bytes, offset(i) + (long) j);
     }
 
     /** A copy of argument {@code i}. Throws {@link ArgumentTooLongException} if it has more than {@link #COPY_BYTES_MAX} bytes. */
@@ -95,7 +96,7 @@ public final class Request {
         }
         int offset = offset(i);
         for (int j = 0; j < length; j++) {
-            int b = bytes.get(ValueLayout.JAVA_BYTE, offset + (long) j);
+            int b = getByte(bytes, offset + (long) j);
             if (b >= 'a' && b <= 'z') {
                 b -= 'a' - 'A';
             }
@@ -172,7 +173,7 @@ public final class Request {
         int at = 0;
         for (int i = 0; i < count; i++) {
             int length = length(i);
-            MemorySegment.copy(bytes, offset(i), target, at, length);
+            Segments.copy(bytes, offset(i), target, at, length);
             places[i] = (long) at << 32 | length;
             at += length;
         }

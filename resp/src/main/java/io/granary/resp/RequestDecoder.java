@@ -1,9 +1,10 @@
 package io.granary.resp;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * Finds the requests in the bytes that a client has sent: arrays of bulk strings ({@code *2\r\n$3\r\nGET\r\n$1\r\nk\r\n}), or
@@ -33,7 +34,6 @@ import java.nio.ByteOrder;
  * same byte, even if it arrives in several pieces. And a zero byte does not hide the end of a line.
  */
 public final class RequestDecoder {
-
     /** The result of {@link #decode}. */
     public enum Result {
         /** A complete request, which is now in the {@link Request}. It ends at {@link #consumed()}. */
@@ -45,9 +45,6 @@ public final class RequestDecoder {
         /** The bytes are invalid or exceed a limit. The decoder cannot parse any bytes after them. */
         ERROR
     }
-
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     /** {@code *d\r\n} without the digit d, in the low half of a little-endian word. */
     private static final long COUNT = 0x0A0D_002AL;
@@ -159,7 +156,7 @@ public final class RequestDecoder {
         }
         start = from;
         if (to - from >= Long.BYTES) {
-            long word = in.get(WORD, from);
+            long word = getLong(in, from);
             int count = (int) (word >>> 8 & 0xFF) - '0';
             if ((word & COUNT_MASK) == COUNT && count > 0 && count < 10) {
                 out.begin(in, from);
@@ -173,7 +170,7 @@ public final class RequestDecoder {
     private Result arguments(MemorySegment in, int first, int to, int left, Request out) {
         int at = first;
         for (int rest = left; rest > 0; rest--) {
-            long word = to - at >= Long.BYTES ? in.get(WORD, at) : 0;
+            long word = to - at >= Long.BYTES ? getLong(in, at) : 0;
             int one = (int) (word >>> 24 & 0xFF) - '0';
             int two = (int) (word >>> 32 & 0xFF) - '0';
             int length;
@@ -266,7 +263,7 @@ public final class RequestDecoder {
         if (end == UNFINISHED || end + 2 > to) {
             return UNFINISHED;
         }
-        byte type = in.get(BYTE, line);
+        byte type = getByte(in, line);
         if (type != '$') {
             return refuse("Protocol error: expected '$', got '" + (char) (type & 0xFF) + "'");
         }
@@ -284,7 +281,7 @@ public final class RequestDecoder {
         if (from == to) {
             return suspend(from, 0, to + 1L, to);
         }
-        if (in.get(BYTE, from) != '*') {
+        if (getByte(in, from) != '*') {
             return inline(in, from, to, out);
         }
         int end = lineEnd(in, from, to, '\r');
@@ -318,7 +315,7 @@ public final class RequestDecoder {
         if (end == UNFINISHED) {
             return suspend(from, 0, to + 1L, to);
         }
-        int text = end > from && in.get(BYTE, end - 1L) == '\r' ? end - 1 : end;
+        int text = end > from && getByte(in, end - 1L) == '\r' ? end - 1 : end;
         if (!new InlineSplitter(in, from, text, unquoted(text - from)).split(out)) {
             return error("Protocol error: unbalanced quotes in request");
         }
@@ -377,7 +374,7 @@ public final class RequestDecoder {
     private int lineEnd(MemorySegment in, int line, int to, int wanted) {
         int bound = (int) Math.min(to, line + limits.maxInlineBytes() + 1L);
         for (int i = Math.max(line, start + searched); i < bound; i++) {
-            if (in.get(BYTE, i) == wanted) {
+            if (getByte(in, i) == wanted) {
                 return i;
             }
         }
@@ -390,18 +387,18 @@ public final class RequestDecoder {
      * are invalid.
      */
     private boolean parse(MemorySegment in, int from, int to) {
-        boolean negative = from < to && in.get(BYTE, from) == '-';
+        boolean negative = from < to && getByte(in, from) == '-';
         int first = negative ? from + 1 : from;
         if (first >= to || to - first > LONGEST_NUMBER) {
             return false;
         }
-        if (in.get(BYTE, first) == '0') {
+        if (getByte(in, first) == '0') {
             number = 0;
             return !negative && to - first == 1;
         }
         long value = 0;
         for (int i = first; i < to; i++) {
-            int digit = in.get(BYTE, i) - '0';
+            int digit = getByte(in, i) - '0';
             if (!digit(digit) || value < (Long.MIN_VALUE + digit) / 10) {
                 return false;
             }

@@ -1,8 +1,9 @@
 package io.granary.slots;
 
+import static io.granary.resp.Segments.getLong;
+
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /**
  * The checksum that maps keys to slots: CRC16 in its XMODEM form (polynomial 0x1021, initial value 0, no reflection).
@@ -12,10 +13,8 @@ import java.nio.ByteOrder;
  * up independently and combined by exclusive or.
  */
 public final class Crc16 {
-
     private static final int SLICES = 8;
     private static final int ENTRIES = 256;
-    private static final ValueLayout.OfLong BIG_ENDIAN = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
     /** Table {@code k} begins at {@code k * ENTRIES}. */
     private static final char[] TABLE = table();
@@ -39,14 +38,11 @@ public final class Crc16 {
     }
 
     public static int of(MemorySegment bytes, long offset, long length) {
-        int crc = 0;
-        long i = offset;
-        long end = offset + length;
-        for (; end - i >= Long.BYTES; i += Long.BYTES) {
-            crc = step8(crc, bytes.get(BIG_ENDIAN, i));
-        }
-        for (; i < end; i++) {
-            crc = step(crc, bytes.get(ValueLayout.JAVA_BYTE, i));
+        // Zeros before the first byte do not change the checksum, so they fill up the first word.
+        int first = (int) length & Long.BYTES - 1;
+        int crc = first == 0 ? 0 : step8(0, Long.reverseBytes(Layouts.word(bytes, offset) << -Byte.SIZE * first));
+        for (long i = offset + first, end = offset + length; i != end; i += Long.BYTES) {
+            crc = step8(crc, Long.reverseBytes(getLong(bytes, i)));
         }
         return crc;
     }

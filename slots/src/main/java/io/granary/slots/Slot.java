@@ -1,7 +1,7 @@
 package io.granary.slots;
 
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * Computes the hash slot of a key.
@@ -58,19 +58,14 @@ public final class Slot {
     }
 
     private static long indexOf(MemorySegment bytes, long from, long end, char wanted) {
-        long i = from;
-        long pattern = wanted * ONES;
-        while (end - i >= Long.BYTES && !hasZeroByte(bytes.get(ValueLayout.JAVA_LONG_UNALIGNED, i) ^ pattern)) {
-            i += Long.BYTES;
+        for (long at = from; at < end; at += Long.BYTES) {
+            long differences = Layouts.word(bytes, at) ^ wanted * ONES;
+            long zeros = differences - ONES & ~differences & HIGHS;
+            if (zeros != 0) {
+                return Math.min(end, at + Long.numberOfTrailingZeros(zeros) / Byte.SIZE);
+            }
         }
-        while (i < end && bytes.get(ValueLayout.JAVA_BYTE, i) != wanted) {
-            i++;
-        }
-        return i;
-    }
-
-    private static boolean hasZeroByte(long word) {
-        return (word - ONES & ~word & HIGHS) != 0;
+        return end;
     }
 
     private static int indexOf(byte[] bytes, int from, char wanted) {

@@ -1,10 +1,11 @@
 package io.granary.node.acl;
 
+import static io.granary.resp.Segments.getByte;
+
 import io.granary.resp.Request;
 import io.granary.slots.command.Glob;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -13,9 +14,7 @@ import java.util.Arrays;
  * {@code prefix*}, are compared without copying the name.
  */
 final class NamePattern {
-
     private static final String SPECIAL = "*?[\\";
-    private static final ValueLayout.OfLong EIGHT_BYTES = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final String text;
     private final Glob glob;
@@ -38,7 +37,7 @@ final class NamePattern {
         }
         prefix = Arrays.copyOf(bytes, plain);
         headMask = mask(plain);
-        head = word(MemorySegment.ofArray(Arrays.copyOf(prefix, Long.BYTES)), 0) & headMask;
+        head = Layouts.word(MemorySegment.ofArray(prefix), 0);
         rest = plain == bytes.length ? Rest.NOTHING : text.substring(plain).equals("*") ? Rest.ANYTHING : Rest.A_PATTERN;
         glob = new Glob(bytes, false);
     }
@@ -51,18 +50,9 @@ final class NamePattern {
         return bytes >= Long.BYTES ? -1L : (1L << Byte.SIZE * bytes) - 1;
     }
 
-    private static long word(MemorySegment bytes, long offset) {
-        return bytes.get(EIGHT_BYTES, offset);
-    }
-
     /** The first eight bytes of an argument, padded with zeros. They are read once, and rule out most patterns quickly. */
     static long head(Request request, int argument) {
-        int length = request.length(argument);
-        long offset = request.offset(argument);
-        if (offset + Long.BYTES <= request.bytes().byteSize()) {
-            return word(request.bytes(), offset) & mask(length);
-        }
-        return word(MemorySegment.ofArray(Arrays.copyOf(request.toBytes(argument, Long.BYTES), Long.BYTES)), 0);
+        return Layouts.word(request.bytes(), request.offset(argument)) & mask(request.length(argument));
     }
 
     /**
@@ -86,7 +76,7 @@ final class NamePattern {
     /** Whether the argument begins with the whole prefix. Its first eight bytes already match. */
     private boolean hasPrefix(MemorySegment bytes, long offset) {
         for (int i = Long.BYTES; i < prefix.length; i++) {
-            if (bytes.get(ValueLayout.JAVA_BYTE, offset + i) != prefix[i]) {
+            if (getByte(bytes, offset + i) != prefix[i]) {
                 return false;
             }
         }

@@ -1,5 +1,6 @@
 package io.granary.node.changes;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.Effects;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * changes of each slot in their order.
  */
 public final class UnitBatch implements AutoCloseable {
-
     private static final int BYTES_MAX = 16 * 1024;
 
     private final int[] slots;
@@ -66,7 +66,7 @@ public final class UnitBatch implements AutoCloseable {
         if (size > BYTES_MAX - length) {
             overflown = true;
         } else {
-            MemorySegment.copy(source, offset, bytes, length, size);
+            Segments.copy(source, offset, bytes, length, size);
             length += (int) size;
         }
     }

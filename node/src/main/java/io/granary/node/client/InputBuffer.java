@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import io.granary.resp.Segments;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
@@ -11,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * grows with the bytes that have arrived and by the room for one read, never by a length that the client has announced.
  */
 public final class InputBuffer {
-
     /** The most that can be held. */
     public static final int BYTES_MAX = Integer.MAX_VALUE - (1 << 20);
 
@@ -59,7 +59,7 @@ public final class InputBuffer {
 
     public void append(MemorySegment source, int offset, int length) {
         makeRoom(length);
-        MemorySegment.copy(source, offset, segment, to, length);
+        Segments.copy(source, offset, segment, to, length);
         to += length;
     }
 
@@ -94,7 +94,7 @@ public final class InputBuffer {
         }
         int size = size();
         if (bytes != null && from >= size && bytes.capacity() - size >= length) {
-            MemorySegment.copy(segment, from, segment, 0, size);
+            Segments.copy(segment, from, segment, 0, size);
         } else {
             int capacity = Math.max(INITIAL_BYTES, Math.toIntExact(Math.min(Integer.MAX_VALUE - 8L, 2L * (size + length))));
             moveTo(capacity);
@@ -107,7 +107,7 @@ public final class InputBuffer {
         ByteBuf other = allocator.directBuffer(capacity, capacity);
         MemorySegment otherSegment = MemorySegment.ofBuffer(other.nioBuffer(0, capacity));
         int size = size();
-        MemorySegment.copy(segment, from, otherSegment, 0, size);
+        Segments.copy(segment, from, otherSegment, 0, size);
         release();
         bytes = other;
         segment = otherSegment;

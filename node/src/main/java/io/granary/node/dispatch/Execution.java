@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * A fault of this program in the body or after it ends the call there: the locks are released, and the
  * client is closed ({@link io.granary.node.fault.Faults}).
  *
- * <p>What EXEC runs comes through {@link #runInside}, inside the body of EXEC: the body and the last stage, once more for each.
+ * <p>What EXEC runs comes through {@link #runNext}, inside the body of EXEC: the body and the last stage, once more for each.
  *
  * <p>A command that changes the keyspace as a whole runs with all locks held ({@link #runAlone}): the log has one order for
  * all slots, and while an entry for all of them is appended, none of them may change.
@@ -79,6 +79,7 @@ final class Execution {
     private Unit outer = new Unit();
     /** For commands inside another one. */
     private final Unit inner = new Unit();
+    private final Request queued = new Request();
 
     /** Set while a transaction of a stream runs. */
     private @Nullable MisplacedWrites ofStream;
@@ -469,11 +470,16 @@ final class Execution {
 
     // ---- inside another command ----
 
-    /** Runs a command inside the body of EXEC or of a script, which holds the locks of its keys. */
+    /** Runs a command inside the body of a script, which holds the locks of its keys. */
     void runInside(Caller caller, Command<NodeCall> command, Request request) {
         long began = time.lapNanos();
-        long mark = replies.mark();
         time.lap();
+        runNext(caller, command, request);
+        time.lapSince(began);
+    }
+
+    private void runNext(Caller caller, Command<NodeCall> command, Request request) {
+        long mark = replies.mark();
         int slot = keyspace.numbers().areDistributed(caller.database())
                 ? router.slotOf(request, command) : keyspace.numbers().homeSlot(caller.database());
         inner.set(request, command, slot, Unit.hash(keyspace, command, request));
@@ -490,8 +496,6 @@ final class Execution {
             }
         }
         finish(caller, inner, locked.runInside(inner, time.nowMs()), mark);
-        // The time of EXEC includes all its commands.
-        time.lapSince(began);
     }
 
     /** Sets whether further changes of the running script are replicated. */
@@ -501,19 +505,22 @@ final class Execution {
 
     /** Runs the queued commands of a transaction inside EXEC. */
     void run(Caller caller, CommandQueue queue) {
-        queue.forEach(services.table(), new Request(), (command, request) -> {
+        long began = time.lapNanos();
+        queue.forEach(services.table(), queued, (command, request) -> {
             // The rights may have changed since the command was queued.
             CommandException refusal = admission.permissions().refusalInExec(caller, command, request);
             if (refusal == null) {
                 long errors = reply.errors();
-                runInside(caller, command, request);
+                runNext(caller, command, request);
                 if (ofStream != null && hasToRepeat(caller, inner, ofStream, errors)) {
-                    runInside(caller, command, request);
+                    runNext(caller, command, request);
                 }
             } else {
                 reply.error(refusal.text());
             }
         });
+        // The time of EXEC includes all its commands.
+        time.lapSince(began);
     }
 
     /** See {@link NestedExecution#runElsewhere}. */

@@ -3,6 +3,7 @@ package io.granary.node.dispatch;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.netty.buffer.ByteBuf;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -11,7 +12,6 @@ import java.util.List;
 
 /** The requests that the node itself makes ({@link InternalCommands}), and their replies. */
 public final class InternalRequests {
-
     private InternalRequests() {}
 
     /** A request in memory of its own, because the log reads long arguments only at the end of the step. */
@@ -34,7 +34,7 @@ public final class InternalRequests {
         request.begin(bytes);
         long at = 0;
         for (MemorySegment argument : arguments) {
-            MemorySegment.copy(argument, 0, bytes, at, argument.byteSize());
+            Segments.copy(argument, 0, bytes, at, argument.byteSize());
             request.add(Math.toIntExact(at), Math.toIntExact(argument.byteSize()));
             at += argument.byteSize();
         }

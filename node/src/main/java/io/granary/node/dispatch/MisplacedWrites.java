@@ -3,6 +3,7 @@ package io.granary.node.dispatch;
 import io.granary.node.routing.Router;
 import io.granary.persistence.rdb.MisplacedKeys;
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.granary.slots.Slot;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
@@ -25,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * of the writer could read. For one stream.
  */
 final class MisplacedWrites {
-
     private static final int WARNINGS_MAX = 100;
     private static final int SHOWN_BYTES = 128;
     private static final int CREATING = KeyFlag.bits(KeyFlag.INSERT, KeyFlag.UPDATE);
@@ -90,7 +90,7 @@ final class MisplacedWrites {
         for (int i = 0; i < request.count(); i++) {
             int added = arguments.get(i) ? prefix.length : 0;
             MemorySegment.copy(prefix, 0, scratch, ValueLayout.JAVA_BYTE, at, added);
-            MemorySegment.copy(request.bytes(), request.offset(i), scratch, (long) at + added, request.length(i));
+            Segments.copy(request.bytes(), request.offset(i), scratch, (long) at + added, request.length(i));
             copy.add(at, added + request.length(i));
             at += copy.length(i);
         }

@@ -1,5 +1,7 @@
 package io.granary.node.dispatch;
 
+import static io.granary.resp.Segments.getByte;
+
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.UnfinishedRequest;
@@ -16,7 +18,6 @@ import io.granary.slots.keyspace.RecordPrefetch;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The next requests of one client, decoded before they run.
@@ -28,7 +29,6 @@ import java.lang.foreign.ValueLayout;
  * client that has not authenticated or may have to wait. An inline request is decoded only when it is next.
  */
 final class RequestBatch {
-
     private static final int SIZE = 64;
 
     /**
@@ -126,7 +126,7 @@ final class RequestBatch {
         int home = keyspace.numbers().areDistributed(caller.database()) ? NOT_ONE_SLOT : keyspace.numbers().homeSlot(caller.database());
         RequestDecoder.Result result = RequestDecoder.Result.COMPLETE;
         while (count < wanted && decodedTo < to) {
-            if (count > 0 && in.get(ValueLayout.JAVA_BYTE, decodedTo) != '*') {
+            if (count > 0 && getByte(in, decodedTo) != '*') {
                 break;
             }
             Request request = requests[count];

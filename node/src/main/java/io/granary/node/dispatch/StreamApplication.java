@@ -1,5 +1,7 @@
 package io.granary.node.dispatch;
 
+import static io.granary.resp.Segments.getByte;
+
 import io.granary.node.client.Caller;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.UnfinishedRequest;
@@ -33,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * fails, the stream ends. If the replica skipped it, the data of the two nodes would silently differ.
  */
 public final class StreamApplication implements AppliedStream {
-
     /** How many bytes of an invalid request the log shows. */
     private static final int SHOWN_BYTES = 128;
 
@@ -137,7 +138,7 @@ public final class StreamApplication implements AppliedStream {
         Unit unit = batch.unit(i);
         Request request = unit.request();
         Command<NodeCall> command = unit.command();
-        if (in.get(ValueLayout.JAVA_BYTE, batch.start(i)) != '*') {
+        if (getByte(in, batch.start(i)) != '*') {
             throw StreamException.unreadable(
                     "a request in the inline form: '" + shown(in, batch.start(i), batch.end(i)) + "'");
         }

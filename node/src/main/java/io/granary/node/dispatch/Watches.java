@@ -26,6 +26,9 @@ public final class Watches {
 
     /** Forgets the keys that a client watches. */
     public void unwatch(Caller caller) {
+        if (caller.transaction().watchedCount() == 0 && !caller.transaction().spoiled()) {
+            return;
+        }
         caller.transaction().unwatch(keyspace, share, busyScripts::whenFree);
         caller.profile().watched(0);
     }

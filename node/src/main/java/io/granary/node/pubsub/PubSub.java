@@ -183,11 +183,11 @@ public final class PubSub {
         ChannelName name = new ChannelName(request.toBytes(channel));
         Topic exact = topics(kind).get(name);
         List<Topic> matching = matching(kind, name);
-        RelayQueue others = relay != null && relay.hasReceivers() && !publisher.trusted() ? relay : null;
-        if (exact == null && matching.isEmpty() && others == null) {
+        ClientSession relayed = relay != null && relay.hasReceivers() && !publisher.trusted() ? (ClientSession) publisher : null;
+        if (exact == null && matching.isEmpty() && relayed == null) {
             return 0;
         }
-        return post(exact, matching, others, Message.of(kind, name, request, text, publisher.allocator()));
+        return post(exact, matching, relayed, Message.of(kind, name, request, text, publisher.allocator()));
     }
 
     /** Publishes a message on this node. Returns the number of deliveries. */
@@ -234,7 +234,9 @@ public final class PubSub {
         return matching;
     }
 
-    private int post(@Nullable Topic exact, List<Topic> matching, @Nullable RelayQueue others, Message message) {
+    /** @param relayed the publisher, if the other nodes get the message, too */
+    private int post(@Nullable Topic exact, List<Topic> matching, @Nullable ClientSession relayed, Message message) {
+        RelayQueue others = relayed == null ? null : relay;
         lock.lock();
         int receivers = exact == null ? 0 : exact.post(message);
         for (Topic pattern : matching) {
@@ -244,8 +246,9 @@ public final class PubSub {
         DeliveryQueue asleep = backlog.takeAsleep();
         lock.unlock();
         message.release();
-        if (relayAsleep != null) {
-            relayAsleep.wake();
+        if (relayed != null && relayAsleep != null) {
+            // The bus is woken once for all clients that this event loop serves in its turn.
+            relayed.channel().eventLoop().execute(relayAsleep::wake);
         }
         if (asleep != null) {
             asleep.wake();

@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import io.granary.resp.Segments;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * without it. Guarded by the lock of the log.
  */
 final class LogBlocks {
-
     private static final int BLOCK_BYTES_MIN = 16 * 1024;
     private static final int BLOCK_BYTES_MAX = 64 * 1024;
 
@@ -90,7 +90,7 @@ final class LogBlocks {
                 trim();
             }
             long part = Math.min(filled.room(), length - done);
-            MemorySegment.copy(bytes, from + done, filled.segment, filled.used, part);
+            Segments.copy(bytes, from + done, filled.segment, filled.used, part);
             filled.used += (int) part;
             end += part;
             done += part;

@@ -1,5 +1,9 @@
 package io.granary.node.scripting;
 
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
+
+import io.granary.resp.Segments;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -14,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * scripts. Texts are only removed all at once. For one thread at a time.
  */
 final class ScriptTexts {
-
     private static final long BLOCK_BYTES = 1 << 20;
     private static final int ENTRIES_AT_FIRST = 256;
 
@@ -42,17 +45,17 @@ final class ScriptTexts {
     /** The text with this SHA1, or null. */
     byte @Nullable [] find(String name) {
         long entry = entryOf(HexFormat.of().parseHex(name), index);
-        return index.get(ValueLayout.JAVA_INT, entry + LENGTH) == 0 ? null : text(entry);
+        return getInt(index, entry + LENGTH) == 0 ? null : text(entry);
     }
 
     boolean contains(String name) {
-        return index.get(ValueLayout.JAVA_INT, entryOf(HexFormat.of().parseHex(name), index) + LENGTH) != 0;
+        return getInt(index, entryOf(HexFormat.of().parseHex(name), index) + LENGTH) != 0;
     }
 
     /** Visits the texts until one visit returns false. Returns whether all were visited. */
     boolean forEach(Predicate<byte[]> visitor) {
         for (long entry = 0; entry < index.byteSize(); entry += ENTRY_BYTES) {
-            if (index.get(ValueLayout.JAVA_INT, entry + LENGTH) != 0 && !visitor.test(text(entry))) {
+            if (getInt(index, entry + LENGTH) != 0 && !visitor.test(text(entry))) {
                 return false;
             }
         }
@@ -60,9 +63,9 @@ final class ScriptTexts {
     }
 
     private byte[] text(long entry) {
-        MemorySegment block = blocks.get(index.get(ValueLayout.JAVA_INT, entry + BLOCK));
-        int length = index.get(ValueLayout.JAVA_INT, entry + LENGTH) - 1;
-        return block.asSlice(index.get(ValueLayout.JAVA_INT, entry + OFFSET), length).toArray(ValueLayout.JAVA_BYTE);
+        MemorySegment block = blocks.get(getInt(index, entry + BLOCK));
+        int length = getInt(index, entry + LENGTH) - 1;
+        return block.asSlice(getInt(index, entry + OFFSET), length).toArray(ValueLayout.JAVA_BYTE);
     }
 
     /** Adds a text that is not contained yet. */
@@ -81,9 +84,9 @@ final class ScriptTexts {
         byte[] sha1 = HexFormat.of().parseHex(name);
         long entry = entryOf(sha1, index);
         MemorySegment.copy(sha1, 0, index, ValueLayout.JAVA_BYTE, entry, SHA1_BYTES);
-        index.set(ValueLayout.JAVA_INT, entry + LENGTH, text.length + 1);
-        index.set(ValueLayout.JAVA_INT, entry + BLOCK, blocks.size() - 1);
-        index.set(ValueLayout.JAVA_INT, entry + OFFSET, (int) used);
+        setInt(index, entry + LENGTH, text.length + 1);
+        setInt(index, entry + BLOCK, blocks.size() - 1);
+        setInt(index, entry + OFFSET, (int) used);
         MemorySegment.copy(text, 0, blocks.getLast(), ValueLayout.JAVA_BYTE, used, text.length);
         used += text.length;
         size++;
@@ -94,8 +97,8 @@ final class ScriptTexts {
         MemorySegment wanted = MemorySegment.ofArray(sha1);
         long entries = index.byteSize() / ENTRY_BYTES;
         // a SHA1 is as good as a random number
-        long at = wanted.get(ValueLayout.JAVA_INT_UNALIGNED, 0) & (entries - 1);
-        while (index.get(ValueLayout.JAVA_INT, at * ENTRY_BYTES + LENGTH) != 0
+        long at = getInt(wanted, 0) & (entries - 1);
+        while (getInt(index, at * ENTRY_BYTES + LENGTH) != 0
                 && MemorySegment.mismatch(index, at * ENTRY_BYTES, at * ENTRY_BYTES + SHA1_BYTES, wanted, 0, SHA1_BYTES) >= 0) {
             at = at + 1 & (entries - 1);
         }
@@ -105,9 +108,9 @@ final class ScriptTexts {
     private void grow() {
         MemorySegment larger = newIndex(2 * index.byteSize() / ENTRY_BYTES);
         for (long entry = 0; entry < index.byteSize(); entry += ENTRY_BYTES) {
-            if (index.get(ValueLayout.JAVA_INT, entry + LENGTH) != 0) {
+            if (getInt(index, entry + LENGTH) != 0) {
                 byte[] sha1 = index.asSlice(entry, SHA1_BYTES).toArray(ValueLayout.JAVA_BYTE);
-                MemorySegment.copy(index, entry, larger, entryOf(sha1, larger), ENTRY_BYTES);
+                Segments.copy(index, entry, larger, entryOf(sha1, larger), ENTRY_BYTES);
             }
         }
         index = larger;

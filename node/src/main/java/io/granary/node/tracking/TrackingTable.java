@@ -1,5 +1,8 @@
 package io.granary.node.tracking;
 
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
+
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
@@ -19,7 +22,6 @@ import java.util.random.RandomGenerator;
  * grow the heap, and a thread that changes a key already holds the lock of the table entry.
  */
 final class TrackingTable {
-
     private static final ValueLayout.OfLong ID = ValueLayout.JAVA_LONG_UNALIGNED;
     private static final int ID_BYTES = Long.BYTES;
     private static final long[] NO_CLIENTS = {};
@@ -57,7 +59,7 @@ final class TrackingTable {
         long place = place(store, record, client);
         if (place >= 0) {
             record = store.splice(record, hash, place, 0, ID_BYTES);
-            store.memory().set(ID, store.valueOffset(record) + place, client);
+            setLong(store.memory(), store.valueOffset(record) + place, client);
             items.incrementAndGet();
         }
     }
@@ -69,7 +71,7 @@ final class TrackingTable {
         long high = store.valueLength(record) / ID_BYTES;
         while (low < high) {
             long middle = low + high >>> 1;
-            long there = store.memory().get(ID, value + middle * ID_BYTES);
+            long there = getLong(store.memory(), value + middle * ID_BYTES);
             if (there == client) {
                 return -1;
             }

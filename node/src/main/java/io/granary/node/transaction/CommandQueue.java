@@ -1,13 +1,16 @@
 package io.granary.node.transaction;
 
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
+
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Effects;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The commands that wait for EXEC, with copies of their arguments. They are stored one after the other in one block of native
@@ -18,8 +21,6 @@ import java.lang.foreign.ValueLayout;
  * </pre>
  */
 public final class CommandQueue {
-
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
     private static final int HEAD_BYTES = 2 * Integer.BYTES;
     private static final int LEAST_BYTES = 1024;
     private static final long MOST_BYTES = Integer.MAX_VALUE - 8L;
@@ -78,13 +79,13 @@ public final class CommandQueue {
         }
         makeRoom((int) bytes, allocator);
         int at = used;
-        segment.set(INT, at, command.index());
-        segment.set(INT, at + (long) Integer.BYTES, request.count());
+        setInt(segment, at, command.index());
+        setInt(segment, at + (long) Integer.BYTES, request.count());
         at += HEAD_BYTES;
         for (int i = 0; i < request.count(); i++) {
             int length = request.length(i);
-            segment.set(INT, at, length);
-            MemorySegment.copy(request.bytes(), request.offset(i), segment, at + (long) Integer.BYTES, length);
+            setInt(segment, at, length);
+            Segments.copy(request.bytes(), request.offset(i), segment, at + (long) Integer.BYTES, length);
             at += Integer.BYTES + length;
         }
         used = at;
@@ -103,7 +104,7 @@ public final class CommandQueue {
         ByteBuf grown = allocator.directBuffer(capacity, capacity);
         MemorySegment grownSegment = MemorySegment.ofBuffer(grown.nioBuffer(0, capacity));
         if (memory != null) {
-            MemorySegment.copy(segment, 0, grownSegment, 0, used);
+            Segments.copy(segment, 0, grownSegment, 0, used);
             memory.release();
         }
         memory = grown;
@@ -114,12 +115,12 @@ public final class CommandQueue {
     public <C> void forEach(CommandTable<C> table, Request request, Visitor<C> visitor) {
         int at = 0;
         for (int i = 0; i < size; i++) {
-            Command<C> command = table.all().get(segment.get(INT, at));
-            int arguments = segment.get(INT, at + (long) Integer.BYTES);
+            Command<C> command = table.all().get(getInt(segment, at));
+            int arguments = getInt(segment, at + (long) Integer.BYTES);
             at += HEAD_BYTES;
             request.begin(segment);
             for (int argument = 0; argument < arguments; argument++) {
-                int length = segment.get(INT, at);
+                int length = getInt(segment, at);
                 request.add(at + Integer.BYTES, length);
                 at += Integer.BYTES + length;
             }

@@ -33,6 +33,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,6 +131,23 @@ class SharedLogTest {
                     "SET a 1", "SET b user:1", "SET use 1", "SET user:1 1", "SET user:2 1", "SET c 1", "SET d 1"));
             assertThat(replies).isEqualTo("+OK\r\n".repeat(7));
             assertThat(log.appended()).containsExactly(3, 1, 1, 2);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PING", "READONLY", "HELLO 3"})
+    void aPipelineComesToTheLogAtOnceUnderMemoryLimits(String greeting) throws Exception {
+        ClusterView view = LoopFixture.ownerOfAll();
+        CountingLog log = new CountingLog(new ArrayList<>());
+        String writes = encoded(IntStream.range(0, 16).mapToObj(i -> "SET key" + i + " 1").toArray(String[]::new));
+        try (LoopFixture node = new LoopFixture(List.of(), () -> view, _ -> log)) {
+            Peer client = node.connect();
+            assertThat(client.send(encoded(greeting))).doesNotStartWith("-");
+            node.configuration.set(List.of("maxmemory", "100mb"), false);
+            assertThat(client.send(writes)).isEqualTo("+OK\r\n".repeat(16));
+            node.configuration.set(List.of("memory-group", "cache pattern key* limit 50mb"), false);
+            assertThat(client.send(writes)).isEqualTo("+OK\r\n".repeat(16));
+            assertThat(log.appended()).containsExactly(16, 16);
         }
     }
 

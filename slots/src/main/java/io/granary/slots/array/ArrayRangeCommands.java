@@ -1,5 +1,6 @@
 package io.granary.slots.array;
 
+import static io.granary.resp.Segments.getByte;
 import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
@@ -10,13 +11,11 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import java.lang.foreign.ValueLayout;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that read the elements of an array in a range of indexes. A range may be given backwards. */
 public final class ArrayRangeCommands {
-
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.ARRAY,
         Command.of("ARGETRANGE", "key start:integer end:integer", ArrayRangeCommands::getRange)
@@ -144,6 +143,6 @@ public final class ArrayRangeCommands {
 
     private static boolean isBound(SlotCall call, int argument, char bound) {
         Request request = call.request();
-        return request.length(argument) == 1 && request.bytes().get(ValueLayout.JAVA_BYTE, request.offset(argument)) == bound;
+        return request.length(argument) == 1 && getByte(request.bytes(), request.offset(argument)) == bound;
     }
 }

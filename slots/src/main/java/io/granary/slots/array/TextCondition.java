@@ -1,5 +1,6 @@
 package io.granary.slots.array;
 
+import static io.granary.resp.Segments.getByte;
 import static io.granary.slots.memory.Layouts.BYTE;
 
 import com.google.re2j.Pattern;
@@ -74,7 +75,7 @@ interface TextCondition {
         MemorySegment bytes = element.bytes();
         int matched = 0;
         for (int i = 0; matched < text.length && i < element.length(); i++) {
-            byte next = bytes.get(BYTE, element.offset() + i);
+            byte next = getByte(bytes, element.offset() + i);
             while (matched > 0 && !isSame(next, text[matched], ignoreCase)) {
                 matched = borders[matched - 1];
             }
@@ -105,7 +106,7 @@ interface TextCondition {
         MemorySegment bytes = element.bytes();
         long from = element.offset();
         for (int i = 0; i < text.length; i++) {
-            if (!isSame(bytes.get(BYTE, from + i), text[i], ignoreCase)) {
+            if (!isSame(getByte(bytes, from + i), text[i], ignoreCase)) {
                 return false;
             }
         }
@@ -162,7 +163,7 @@ interface TextCondition {
 
         @Override
         public char charAt(int index) {
-            return (char) (bytes.get(BYTE, offset + index) & 0xFF);
+            return (char) (getByte(bytes, offset + index) & 0xFF);
         }
 
         @Override

@@ -1,15 +1,15 @@
 package io.granary.slots.bitmap;
 
+import static io.granary.resp.Segments.getByte;
+
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.IntegerText;
 
 /** Parses arguments that are the number of a bit. */
 final class BitOffset {
-
     static final CommandException INVALID = Errors.err("bit offset is not an integer or out of range");
 
     private BitOffset() {}
@@ -22,7 +22,7 @@ final class BitOffset {
     /** As {@link #of}. The argument may also be {@code #n}, which is the start of the {@code n}th integer of this width. */
     static long ofInteger(SlotCall call, int arg, int width) {
         Request request = call.request();
-        boolean counted = request.length(arg) > 0 && request.bytes().get(Layouts.BYTE, request.offset(arg)) == '#';
+        boolean counted = request.length(arg) > 0 && getByte(request.bytes(), request.offset(arg)) == '#';
         if (!counted) {
             return of(call, arg);
         }

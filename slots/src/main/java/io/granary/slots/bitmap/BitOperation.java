@@ -1,9 +1,12 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +83,7 @@ enum BitOperation {
     private enum Step { AND, OR, XOR, AND_NOT }
 
     private static void copy(BitString source, BitString result) {
-        MemorySegment.copy(source.memory(), source.offset(), result.memory(), result.offset(), source.length());
+        Segments.copy(source.memory(), source.offset(), result.memory(), result.offset(), source.length());
         clearFrom(source.length(), result);
     }
 
@@ -93,10 +96,10 @@ enum BitOperation {
         long end = result.offset() + result.length();
         long at = result.offset();
         for (; at <= end - Long.BYTES; at += Long.BYTES) {
-            memory.set(LONG, at, ~memory.get(LONG, at));
+            setLong(memory, at, ~getLong(memory, at));
         }
         for (; at < end; at++) {
-            memory.set(BYTE, at, (byte) ~memory.get(BYTE, at));
+            setByte(memory, at, (byte) ~getByte(memory, at));
         }
     }
 
@@ -116,28 +119,28 @@ enum BitOperation {
         switch (step) {
             case AND -> {
                 for (long i = 0; i < words; i += Long.BYTES) {
-                    to.set(LONG, out + i, to.get(LONG, out + i) & from.get(LONG, in + i));
+                    setLong(to, out + i, getLong(to, out + i) & getLong(from, in + i));
                 }
                 clearFrom(source.length(), result);
             }
             case OR -> {
                 for (long i = 0; i < words; i += Long.BYTES) {
-                    to.set(LONG, out + i, to.get(LONG, out + i) | from.get(LONG, in + i));
+                    setLong(to, out + i, getLong(to, out + i) | getLong(from, in + i));
                 }
             }
             case XOR -> {
                 for (long i = 0; i < words; i += Long.BYTES) {
-                    to.set(LONG, out + i, to.get(LONG, out + i) ^ from.get(LONG, in + i));
+                    setLong(to, out + i, getLong(to, out + i) ^ getLong(from, in + i));
                 }
             }
             case AND_NOT -> {
                 for (long i = 0; i < words; i += Long.BYTES) {
-                    to.set(LONG, out + i, to.get(LONG, out + i) & ~from.get(LONG, in + i));
+                    setLong(to, out + i, getLong(to, out + i) & ~getLong(from, in + i));
                 }
             }
         }
         for (long i = words; i < source.length(); i++) {
-            to.set(BYTE, out + i, (byte) combined(step, to.get(BYTE, out + i), from.get(BYTE, in + i)));
+            setByte(to, out + i, (byte) combined(step, getByte(to, out + i), getByte(from, in + i)));
         }
     }
 

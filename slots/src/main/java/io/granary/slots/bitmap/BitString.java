@@ -1,7 +1,8 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
 
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
@@ -49,7 +50,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
     }
 
     private int byteAt(long index) {
-        return index < length ? memory.get(BYTE, offset + index) & BYTE_MASK : 0;
+        return index < length ? getByte(memory, offset + index) & BYTE_MASK : 0;
     }
 
     @Override
@@ -60,7 +61,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
     private void set(long bit, boolean on) {
         int mask = 0x80 >>> (bit & 7);
         int old = byteAt(bit >>> 3);
-        memory.set(BYTE, offset + (bit >>> 3), (byte) (on ? old | mask : old & ~mask));
+        setByte(memory, offset + (bit >>> 3), (byte) (on ? old | mask : old & ~mask));
     }
 
     @Override
@@ -69,7 +70,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
         int shift = (int) first & 7;
         long word = 0;
         if (start <= length - Long.BYTES) {
-            word = Long.reverseBytes(memory.get(LONG, offset + start));
+            word = Long.reverseBytes(getLong(memory, offset + start));
         } else {
             for (int i = 0; i < Long.BYTES; i++) {
                 word = word << Byte.SIZE | byteAt(start + i);
@@ -89,17 +90,17 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
     void fill(long first, long last) {
         long start = first >>> 3;
         long end = last >>> 3;
-        memory.set(BYTE, offset + start, (byte) (byteAt(start) | maskOf(start, first, last)));
+        setByte(memory, offset + start, (byte) (byteAt(start) | maskOf(start, first, last)));
         if (end > start) {
             memory.asSlice(offset + start + 1, end - start - 1).fill((byte) BYTE_MASK);
-            memory.set(BYTE, offset + end, (byte) (byteAt(end) | maskOf(end, first, last)));
+            setByte(memory, offset + end, (byte) (byteAt(end) | maskOf(end, first, last)));
         }
     }
 
     /** Writes the first {@code count} bytes of a word from a byte on. */
     void writeBytes(long index, int count, long word) {
         for (int i = 0; i < count; i++) {
-            memory.set(BYTE, offset + index + i, (byte) (word >>> Long.SIZE - Byte.SIZE * (i + 1)));
+            setByte(memory, offset + index + i, (byte) (word >>> Long.SIZE - Byte.SIZE * (i + 1)));
         }
     }
 
@@ -124,7 +125,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
         count -= Integer.bitCount(byteAt(end) & ~maskOf(end, -1, last));
         long i = start;
         for (; i + Long.BYTES <= end + 1; i += Long.BYTES) {
-            count += Long.bitCount(memory.get(LONG, offset + i));
+            count += Long.bitCount(getLong(memory, offset + i));
         }
         for (; i <= end; i++) {
             count += Integer.bitCount(byteAt(i));
@@ -137,7 +138,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
         long end = last >>> 3;
         long skipped = on ? 0 : -1;
         for (long i = first >>> 3; i <= end; i++) {
-            while (i + Long.BYTES <= end && memory.get(LONG, offset + i) == skipped) {
+            while (i + Long.BYTES <= end && getLong(memory, offset + i) == skipped) {
                 i += Long.BYTES;
             }
             int wanted = (on ? byteAt(i) : ~byteAt(i)) & maskOf(i, first, last);

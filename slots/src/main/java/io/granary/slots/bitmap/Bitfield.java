@@ -1,6 +1,6 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
@@ -14,7 +14,6 @@ import io.granary.slots.packed.IntegerText;
  * twice: first to check them, then to perform them.
  */
 final class Bitfield {
-
     /** What is done with an integer. */
     enum Action { GET, SET, INCRBY }
 
@@ -87,7 +86,7 @@ final class Bitfield {
         Request request = call.request();
         long offset = request.offset(arg);
         int length = request.length(arg);
-        int sign = length == 0 ? 0 : request.bytes().get(BYTE, offset);
+        int sign = length == 0 ? 0 : getByte(request.bytes(), offset);
         signed = sign == 'i';
         if (sign != 'i' && sign != 'u' || !IntegerText.is(request.bytes(), offset + 1, length - 1L)) {
             throw INVALID_TYPE;

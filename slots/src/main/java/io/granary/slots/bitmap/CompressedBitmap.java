@@ -1,5 +1,6 @@
 package io.granary.slots.bitmap;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
@@ -19,7 +20,6 @@ import java.util.function.Consumer;
  * <p>The caller holds the slot's lock.
  */
 final class CompressedBitmap implements Bits {
-
     static final int KIND = Encoding.RAW.kind(ValueType.BITMAP);
 
     /** The most bytes of a bitmap, as in Redis: the numbers of all its bits are positive. */
@@ -229,7 +229,7 @@ final class CompressedBitmap implements Bits {
         }
         BitString bits = container.expanded(room);
         if (container.storesAll()) {
-            MemorySegment.copy(bits.memory(), bits.offset(), room, 0, Container.BYTES);
+            Segments.copy(bits.memory(), bits.offset(), room, 0, Container.BYTES);
             bits = new BitString(room, 0, Container.BYTES);
         }
         bits.write(first, width, value);

@@ -1,7 +1,7 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setShort;
 
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.Arena;
@@ -9,7 +9,6 @@ import java.lang.foreign.MemorySegment;
 
 /** Computes the result of a BITOP as a compressed bitmap, one chunk after the other. */
 final class CompressedResult implements BitOperation.Sources {
-
     private final BitOperation operation;
     private final Bits[] sources;
     private final long length;
@@ -60,9 +59,9 @@ final class CompressedResult implements BitOperation.Sources {
 
     /** Adds a chunk in which all bits are 1. */
     private void addOnes(CompressedBitmap made, MemorySegment memory) {
-        memory.set(BYTE, 0, Container.RUNS);
-        memory.set(SHORT, 1, (short) 0);
-        memory.set(SHORT, 1 + Short.BYTES, (short) (Container.BITS - 1));
+        setByte(memory, 0, Container.RUNS);
+        setShort(memory, 1, (short) 0);
+        setShort(memory, 1 + Short.BYTES, (short) (Container.BITS - 1));
         made.add(index, memory, 0, 1 + Container.RUN_BYTES);
     }
 

@@ -1,8 +1,11 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setShort;
 
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -16,7 +19,6 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 final class Container {
-
     /** The number of bits. */
     static final int BITS = 1 << 16;
 
@@ -47,7 +49,7 @@ final class Container {
     Container at(MemorySegment of, long offset, int length) {
         memory = of;
         start = offset + 1;
-        form = of.get(BYTE, offset);
+        form = getByte(of, offset);
         entries = (length - 1) / (form == ARRAY ? Short.BYTES : RUN_BYTES);
         return this;
     }
@@ -93,7 +95,7 @@ final class Container {
     }
 
     private int number(int index) {
-        return memory.get(SHORT, start + (long) index * Short.BYTES) & NUMBER;
+        return getShort(memory, start + (long) index * Short.BYTES) & NUMBER;
     }
 
     /** The bit of an entry of an array, or the first bit of a run. */
@@ -127,7 +129,7 @@ final class Container {
 
     /** Copies these bytes. */
     void copyEntries(MemorySegment to, long offset) {
-        MemorySegment.copy(memory, start, to, offset, entryBytes());
+        Segments.copy(memory, start, to, offset, entryBytes());
     }
 
     /** The stored bits of a container that {@link #storesAll}. */
@@ -257,7 +259,7 @@ final class Container {
     /** Writes some bits of a container that {@link #storesAll}. {@code ones} is the number of bits that are 1 afterwards. */
     void overwrite(int first, int width, long value, int ones) {
         all().write(first, width, value);
-        memory.set(SHORT, start, (short) (ones - 1));
+        setShort(memory, start, (short) (ones - 1));
     }
 
     /** Copies an array, but with the other value for one bit. Returns the number of bytes. */
@@ -266,14 +268,14 @@ final class Container {
         boolean removed = entry < entries && number(entry) == changed;
         long before = (long) entry * Short.BYTES;
         long behind = (long) (entries - entry - (removed ? 1 : 0)) * Short.BYTES;
-        to.set(BYTE, offset, ARRAY);
-        MemorySegment.copy(memory, start, to, offset + 1, before);
+        setByte(to, offset, ARRAY);
+        Segments.copy(memory, start, to, offset + 1, before);
         long at = offset + 1 + before;
         if (!removed) {
-            to.set(SHORT, at, (short) changed);
+            setShort(to, at, (short) changed);
             at += Short.BYTES;
         }
-        MemorySegment.copy(memory, start + before + (removed ? Short.BYTES : 0), to, at, behind);
+        Segments.copy(memory, start + before + (removed ? Short.BYTES : 0), to, at, behind);
         return (int) (at + behind - offset);
     }
 }

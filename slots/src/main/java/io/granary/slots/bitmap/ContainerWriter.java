@@ -1,13 +1,13 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setShort;
 
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 
 /** Packs the bits of a chunk into the form of a {@link Container} that needs the least memory. */
 final class ContainerWriter {
-
     private ContainerWriter() {}
 
     /** Writes a container. Returns its number of bytes, or 0 if all bits are 0: then nothing is written. */
@@ -32,11 +32,11 @@ final class ContainerWriter {
     }
 
     private static int array(BitString chunk, MemorySegment to, long offset) {
-        to.set(BYTE, offset, Container.ARRAY);
+        setByte(to, offset, Container.ARRAY);
         long at = offset + 1;
         for (long bit = 0; bit < chunk.length() * Byte.SIZE; bit += Long.SIZE) {
             for (long word = chunk.word(bit); word != 0; word &= ~Long.highestOneBit(word)) {
-                to.set(SHORT, at, (short) (bit + Long.numberOfLeadingZeros(word)));
+                setShort(to, at, (short) (bit + Long.numberOfLeadingZeros(word)));
                 at += Short.BYTES;
             }
         }
@@ -44,15 +44,15 @@ final class ContainerWriter {
     }
 
     private static int runs(BitString chunk, MemorySegment to, long offset) {
-        to.set(BYTE, offset, Container.RUNS);
+        setByte(to, offset, Container.RUNS);
         long at = offset + 1;
         long last = chunk.length() * Byte.SIZE - 1;
         long first = chunk.find(true, 0, last);
         while (first >= 0) {
             long end = first == last ? -1 : chunk.find(false, first, last);
             long behind = end < 0 ? last + 1 : end;
-            to.set(SHORT, at, (short) first);
-            to.set(SHORT, at + Short.BYTES, (short) (behind - first - 1));
+            setShort(to, at, (short) first);
+            setShort(to, at + Short.BYTES, (short) (behind - first - 1));
             at += Container.RUN_BYTES;
             first = behind > last ? -1 : chunk.find(true, behind, last);
         }
@@ -60,10 +60,10 @@ final class ContainerWriter {
     }
 
     private static int all(BitString chunk, int ones, MemorySegment to, long offset) {
-        to.set(BYTE, offset, Container.ALL);
-        to.set(SHORT, offset + 1, (short) (ones - 1));
+        setByte(to, offset, Container.ALL);
+        setShort(to, offset + 1, (short) (ones - 1));
         long at = offset + 1 + Short.BYTES;
-        MemorySegment.copy(chunk.memory(), chunk.offset(), to, at, chunk.length());
+        Segments.copy(chunk.memory(), chunk.offset(), to, at, chunk.length());
         to.asSlice(at + chunk.length(), Container.BYTES - chunk.length()).fill((byte) 0);
         return Container.BYTES_MAX;
     }

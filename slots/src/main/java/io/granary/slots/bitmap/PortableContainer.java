@@ -1,9 +1,12 @@
 package io.granary.slots.bitmap;
 
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.packed.ListpackBuilder;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +17,6 @@ import java.lang.foreign.MemorySegment;
  * One instance converts one container after another.
  */
 public final class PortableContainer implements AutoCloseable {
-
     /** A container with more bits that are 1 is stored with all its bits, unless it has runs. */
     public static final int ARRAY_MAX = Container.ARRAY_MAX;
 
@@ -60,11 +62,11 @@ public final class PortableContainer implements AutoCloseable {
     public MemorySegment written() {
         if (container.storesAll()) {
             BitString bits = container.expanded(chunk);
-            MemorySegment.copy(bits.memory(), bits.offset(), packed, 0, Container.BYTES);
+            Segments.copy(bits.memory(), bits.offset(), packed, 0, Container.BYTES);
             reverse(packed);
         } else {
             if (hasRuns()) {
-                packed.set(SHORT, 0, (short) (container.entryBytes() / Container.RUN_BYTES));
+                setShort(packed, 0, (short) (container.entryBytes() / Container.RUN_BYTES));
             }
             container.copyEntries(packed, hasRuns() ? Short.BYTES : 0);
         }
@@ -74,10 +76,10 @@ public final class PortableContainer implements AutoCloseable {
     /** Reverses the order of the bits in each byte of a chunk. */
     private static void reverse(MemorySegment bytes) {
         for (long at = 0; at < Container.BYTES; at += Long.BYTES) {
-            long word = bytes.get(LONG, at);
+            long word = getLong(bytes, at);
             word = (word & ODD_BITS) << 1 | word >>> 1 & ODD_BITS;
             word = (word & ODD_PAIRS) << 2 | word >>> 2 & ODD_PAIRS;
-            bytes.set(LONG, at, (word & ODD_HALVES) << 4 | word >>> 4 & ODD_HALVES);
+            setLong(bytes, at, (word & ODD_HALVES) << 4 | word >>> 4 & ODD_HALVES);
         }
     }
 
@@ -85,14 +87,14 @@ public final class PortableContainer implements AutoCloseable {
 
     /** Reads the numbers of the bits that are 1. Returns false if they are not in ascending order. */
     public boolean readArray(MemorySegment from, long offset, int ones) {
-        packed.set(Layouts.BYTE, 0, Container.ARRAY);
-        MemorySegment.copy(from, offset, packed, 1, (long) ones * Short.BYTES);
+        setByte(packed, 0, Container.ARRAY);
+        Segments.copy(from, offset, packed, 1, (long) ones * Short.BYTES);
         return show(1 + ones * Short.BYTES);
     }
 
     /** Reads all bits. Returns false if another number of them is 1. */
     public boolean readAll(MemorySegment from, long offset, int ones) {
-        MemorySegment.copy(from, offset, chunk, 0, Container.BYTES);
+        Segments.copy(from, offset, chunk, 0, Container.BYTES);
         reverse(chunk);
         return pack() && container.ones() == ones;
     }
@@ -104,8 +106,8 @@ public final class PortableContainer implements AutoCloseable {
         int end = 0;
         for (int i = 0; i < runs; i++) {
             long run = offset + (long) i * Container.RUN_BYTES;
-            int first = from.get(SHORT, run) & 0xFFFF;
-            int last = first + (from.get(SHORT, run + Short.BYTES) & 0xFFFF);
+            int first = getShort(from, run) & 0xFFFF;
+            int last = first + (getShort(from, run + Short.BYTES) & 0xFFFF);
             if (first < end || last >= Container.BITS) {
                 return false;
             }
@@ -141,7 +143,7 @@ public final class PortableContainer implements AutoCloseable {
 
     /** Adds a container without bits that are 1 to a part of a bitmap. */
     public void addEmpty(ListpackBuilder part) {
-        packed.set(Layouts.BYTE, 0, Container.ARRAY);
+        setByte(packed, 0, Container.ARRAY);
         part.add(packed, 0, 1);
     }
 

@@ -1,6 +1,15 @@
 package io.granary.slots.command;
 
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
+
+import io.granary.resp.Decimal;
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -10,7 +19,6 @@ import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -33,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  * grown.
  */
 public final class Effects implements AutoCloseable {
-
     /** The database of a request that accesses no data and therefore needs no SELECT. */
     public static final int NO_DATABASE = -1;
 
@@ -48,9 +55,6 @@ public final class Effects implements AutoCloseable {
     private static final int KEPT_PIECES = 64;
 
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
-    private static final ValueLayout.OfLong WORD = LONG.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final int DIGIT_MAX = 9;
     private static final int TWO_DIGITS_MAX = 99;
     /** {@code *0\r\n$0\r\n}, {@code \r\n$0\r\n} and {@code \r\n$00\r\n} as little-endian words. */
@@ -159,7 +163,7 @@ public final class Effects implements AutoCloseable {
         seal();
         reserve(HEAD_BYTES + LENGTH_BYTES_MAX);
         begun = end;
-        text.set(INT, end, database);
+        setInt(text, end, database);
         end += HEAD_BYTES;
         length('*', argc);
         count++;
@@ -178,7 +182,7 @@ public final class Effects implements AutoCloseable {
         reserve(LENGTH_BYTES_MAX + (long) length + END_BYTES);
         length('$', length);
         for (int i = 0; i < length; i++) {
-            text.set(BYTE, end + i, (byte) word.charAt(i));
+            setByte(text, end + i, (byte) word.charAt(i));
         }
         end += length;
         endOfLine();
@@ -188,8 +192,8 @@ public final class Effects implements AutoCloseable {
     /** Adds the text of an integer. */
     public Effects arg(long value) {
         reserve(2L * LENGTH_BYTES_MAX);
-        length('$', digits(value));
-        number(value);
+        length('$', Decimal.length(value));
+        end = Decimal.write(value, text, end);
         endOfLine();
         return this;
     }
@@ -237,10 +241,10 @@ public final class Effects implements AutoCloseable {
         reserve(HEAD_BYTES + Long.BYTES + length + END_BYTES);
         seal();
         begun = end;
-        text.set(INT, end, database);
-        text.set(WORD, end + HEAD_BYTES, FIRST_LINES + ((long) argc << 8) + ((long) request.length(0) << 40));
+        setInt(text, end, database);
+        setLong(text, end + HEAD_BYTES, FIRST_LINES + ((long) argc << 8) + ((long) request.length(0) << 40));
         end += HEAD_BYTES + Long.BYTES;
-        MemorySegment.copy(request.bytes(), from, text, end, length);
+        Segments.copy(request.bytes(), from, text, end, length);
         end += length;
         endOfLine();
         count++;
@@ -267,7 +271,7 @@ public final class Effects implements AutoCloseable {
             }
             long expected = line == 6 ? ONE_DIGIT + ((long) length << 24)
                     : TWO_DIGITS + ((long) (length / 10) << 24) + ((long) (length % 10) << 32);
-            if ((bytes.get(WORD, at) ^ expected) << Long.SIZE - line * Byte.SIZE != 0) {
+            if ((getLong(bytes, at) ^ expected) << Long.SIZE - line * Byte.SIZE != 0) {
                 return false;
             }
             at += line + length;
@@ -295,7 +299,7 @@ public final class Effects implements AutoCloseable {
     public Effects argCopy(MemorySegment source, long offset, long length) {
         reserve(LENGTH_BYTES_MAX + length + END_BYTES);
         length('$', length);
-        MemorySegment.copy(source, offset, text, end, length);
+        Segments.copy(source, offset, text, end, length);
         end += length;
         endOfLine();
         return this;
@@ -315,48 +319,18 @@ public final class Effects implements AutoCloseable {
     }
 
     private void length(char mark, long value) {
-        text.set(BYTE, end++, (byte) mark);
-        number(value);
-        endOfLine();
-    }
-
-    private void number(long value) {
-        end = number(text, end, value);
-    }
-
-    /** Writes the digits of a number; returns the offset after them. */
-    private static long number(MemorySegment into, long at, long value) {
-        long after = at + digits(value);
-        long place = after;
-        long rest = value;
-        do {
-            into.set(BYTE, --place, (byte) ('0' + Math.abs((int) (rest % 10))));
-            rest /= 10;
-        } while (rest != 0);
-        if (value < 0) {
-            into.set(BYTE, at, (byte) '-');
-        }
-        return after;
-    }
-
-    private static int digits(long value) {
-        int digits = value < 0 ? 2 : 1;
-        for (long rest = value / 10; rest != 0; rest /= 10) {
-            digits++;
-        }
-        return digits;
+        setByte(text, end++, (byte) mark);
+        end = lineEnd(text, Decimal.write(value, text, end));
     }
 
     private void endOfLine() {
-        text.set(BYTE, end, (byte) '\r');
-        text.set(BYTE, end + 1, (byte) '\n');
-        end += END_BYTES;
+        end = lineEnd(text, end);
     }
 
     /** Writes the length of the last request into its header. */
     private void seal() {
         if (count > 0) {
-            text.set(LONG, begun + Integer.BYTES, end - begun - HEAD_BYTES);
+            setLong(text, begun + Integer.BYTES, end - begun - HEAD_BYTES);
         }
     }
 
@@ -364,7 +338,7 @@ public final class Effects implements AutoCloseable {
         if (text.byteSize() - end < bytes) {
             Arena larger = Arena.ofShared();
             MemorySegment grown = larger.allocate(Math.max(LEAST_BYTES, 2 * (end + bytes)));
-            MemorySegment.copy(text, 0, grown, 0, end);
+            Segments.copy(text, 0, grown, 0, end);
             if (arena != null) {
                 arena.close();
             }
@@ -428,7 +402,7 @@ public final class Effects implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             long from = at - part.end;
             part.begun = part.end;
-            at += HEAD_BYTES + text.get(LONG, at + Integer.BYTES);
+            at += HEAD_BYTES + getLong(text, at + Integer.BYTES);
             for (; piece < pieces && positions[piece] < at; piece++) {
                 part.end = positions[piece] - from;
                 part.refer(sources[piece], offsets[piece], lengths[piece]);
@@ -477,13 +451,13 @@ public final class Effects implements AutoCloseable {
         int piece = 0;
         long at = 0;
         for (int i = 0; i < count; i++) {
-            int database = text.get(INT, at);
+            int database = getInt(text, at);
             if (database != NO_DATABASE && database != now) {
                 select(database, clustered, sink);
                 now = database;
             }
             long from = at + HEAD_BYTES;
-            at = from + text.get(LONG, at + Integer.BYTES);
+            at = from + getLong(text, at + Integer.BYTES);
             for (; piece < pieces && positions[piece] < at; piece++) {
                 sink.bytes(text, from, positions[piece] - from);
                 sink.bytes(sources[piece], offsets[piece], lengths[piece]);
@@ -501,11 +475,11 @@ public final class Effects implements AutoCloseable {
     private int firstDatabase() {
         long at = 0;
         for (int i = 0; i < count; i++) {
-            int database = text.get(INT, at);
+            int database = getInt(text, at);
             if (database != NO_DATABASE) {
                 return database;
             }
-            at += HEAD_BYTES + text.get(LONG, at + Integer.BYTES);
+            at += HEAD_BYTES + getLong(text, at + Integer.BYTES);
         }
         return NO_DATABASE;
     }
@@ -516,15 +490,14 @@ public final class Effects implements AutoCloseable {
         MemorySegment command = standalone ? SELECT_STANDALONE : SELECT;
         int number = standalone ? database - StandaloneDatabases.FIRST : DatabaseNumbers.inFile(database, clustered);
         sink.bytes(command, 0, command.byteSize());
-        index.set(BYTE, 0, (byte) '$');
-        long at = lineEnd(number(index, 1, digits(number)));
-        at = lineEnd(number(index, at, number));
+        setByte(index, 0, (byte) '$');
+        long at = lineEnd(index, Decimal.write(Decimal.length(number), index, 1));
+        at = lineEnd(index, Decimal.write(number, index, at));
         sink.bytes(index, 0, at);
     }
 
-    private long lineEnd(long at) {
-        index.set(BYTE, at, (byte) '\r');
-        index.set(BYTE, at + 1, (byte) '\n');
+    private static long lineEnd(MemorySegment into, long at) {
+        setShort(into, at, (short) ('\n' << Byte.SIZE | '\r'));
         return at + END_BYTES;
     }
 }

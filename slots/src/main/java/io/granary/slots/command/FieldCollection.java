@@ -1,5 +1,6 @@
 package io.granary.slots.command;
 
+import io.granary.resp.Segments;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
@@ -19,7 +20,6 @@ import java.util.function.Consumer;
  * same format in files ({@code listpackex}).
  */
 public abstract class FieldCollection implements ExpiringValue {
-
     protected final SlotStore store;
     protected final MemorySegment memory;
     protected final long hash;
@@ -179,7 +179,7 @@ public abstract class FieldCollection implements ExpiringValue {
             long at = Listpack.first(0);
             for (long element = Listpack.first(start()); !Listpack.isEnd(memory, element); ) {
                 long next = Listpack.skip(memory, element, strings);
-                MemorySegment.copy(memory, element, packed, at, next - element);
+                Segments.copy(memory, element, packed, at, next - element);
                 at = Listpack.write(0, packed, at + next - element);
                 element = next;
             }

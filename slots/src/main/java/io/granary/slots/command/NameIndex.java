@@ -1,9 +1,11 @@
 package io.granary.slots.command;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+
 import io.granary.resp.Request;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -16,8 +18,6 @@ import java.util.List;
  * of the table is in use, so nearly every look-up needs one probe.
  */
 final class NameIndex<C> {
-
-    private static final ValueLayout.OfLong EIGHT_BYTES = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final long ONES = 0x0101010101010101L;
     private static final long HIGH_BITS = 0x80 * ONES;
 
@@ -98,7 +98,7 @@ final class NameIndex<C> {
             return false;
         }
         for (int i = Long.BYTES; i < length - Long.BYTES; i++) {
-            if (name[i] != (byte) fold(bytes.get(ValueLayout.JAVA_BYTE, offset + i) & 0xff)) {
+            if (name[i] != (byte) fold(getByte(bytes, offset + i) & 0xff)) {
                 return false;
             }
         }
@@ -106,21 +106,11 @@ final class NameIndex<C> {
     }
 
     private static long head(MemorySegment bytes, long offset, int length) {
-        if (length >= Long.BYTES) {
-            return fold(bytes.get(EIGHT_BYTES, offset));
-        }
-        if (length > 0 && offset + Long.BYTES <= bytes.byteSize()) {
-            return fold(bytes.get(EIGHT_BYTES, offset) & -1L >>> Long.SIZE - Byte.SIZE * length);
-        }
-        long word = 0;
-        for (int i = 0; i < length; i++) {
-            word |= (bytes.get(ValueLayout.JAVA_BYTE, offset + i) & 0xffL) << Byte.SIZE * i;
-        }
-        return fold(word);
+        return fold(Layouts.word(bytes, offset) & (length < Long.BYTES ? ~(-1L << Byte.SIZE * length) : -1L));
     }
 
     private static long tail(MemorySegment bytes, long offset, int length) {
-        return length <= Long.BYTES ? 0 : fold(bytes.get(EIGHT_BYTES, offset + length - Long.BYTES));
+        return length <= Long.BYTES ? 0 : fold(getLong(bytes, offset + length - Long.BYTES));
     }
 
     /**

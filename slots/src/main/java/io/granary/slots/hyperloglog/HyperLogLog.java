@@ -1,9 +1,13 @@
 package io.granary.slots.hyperloglog;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +30,6 @@ import java.lang.foreign.MemorySegment;
  * To get the same bytes as Redis, this class also performs the same steps as Redis: see {@link #raise}.
  */
 final class HyperLogLog {
-
     static final CommandException CORRUPTED = new CommandException("INVALIDOBJ Corrupted HLL object detected");
 
     static final int HEADER_BYTES = 16;
@@ -65,8 +68,8 @@ final class HyperLogLog {
     /** Writes a HyperLogLog without elements. */
     static HyperLogLog empty(MemorySegment bytes) {
         bytes.asSlice(0, HEADER_BYTES).fill((byte) 0);
-        bytes.set(INT, 0, MAGIC);
-        bytes.set(BYTE, FORM, (byte) SPARSE);
+        setInt(bytes, 0, MAGIC);
+        setByte(bytes, FORM, (byte) SPARSE);
         HyperLogLog empty = new HyperLogLog(bytes, 0, HEADER_BYTES + 2);
         empty.writeRun(HEADER_BYTES, 0, Registers.COUNT);
         return empty;
@@ -74,10 +77,10 @@ final class HyperLogLog {
 
     /** Whether a string has the header and the length of a HyperLogLog. */
     static boolean isOne(MemorySegment bytes, long offset, long length) {
-        if (length < HEADER_BYTES || bytes.get(INT, offset) != MAGIC) {
+        if (length < HEADER_BYTES || getInt(bytes, offset) != MAGIC) {
             return false;
         }
-        int form = bytes.get(BYTE, offset + FORM);
+        int form = getByte(bytes, offset + FORM);
         return form == SPARSE || form == DENSE && length == DENSE_BYTES;
     }
 
@@ -107,22 +110,22 @@ final class HyperLogLog {
     }
 
     private int at(int index) {
-        return bytes.get(BYTE, offset + index) & BYTE_MASK;
+        return getByte(bytes, offset + index) & BYTE_MASK;
     }
 
     private void at(int index, int value) {
-        bytes.set(BYTE, offset + index, (byte) value);
+        setByte(bytes, offset + index, (byte) value);
     }
 
     // ---- the cardinality in the header ----
 
     /** The last computed cardinality. It is negative if registers have changed since. */
     long knownCardinality() {
-        return bytes.get(LONG, offset + CARDINALITY);
+        return getLong(bytes, offset + CARDINALITY);
     }
 
     void knownCardinality(long cardinality) {
-        bytes.set(LONG, offset + CARDINALITY, cardinality);
+        setLong(bytes, offset + CARDINALITY, cardinality);
     }
 
     /** Marks the stored cardinality as outdated. */
@@ -309,7 +312,7 @@ final class HyperLogLog {
             return Raised.NEEDS_ROOM;
         }
         int behind = at + width(at);
-        MemorySegment.copy(bytes, offset + behind, bytes, offset + behind + added, length - behind);
+        Segments.copy(bytes, offset + behind, bytes, offset + behind + added, length - behind);
         length += added;
         writeRun(writeRun(writeRun(at, old, left), value, 1), old, right);
         mergeRuns(before);
@@ -337,7 +340,7 @@ final class HyperLogLog {
                     && count(at) + count(at + 1) <= VALUE_RUN_MAX;
             if (merges) {
                 writeRun(at, value(at), count(at) + count(at + 1));
-                MemorySegment.copy(bytes, offset + at + 2, bytes, offset + at + 1, length - at - 2);
+                Segments.copy(bytes, offset + at + 2, bytes, offset + at + 1, length - at - 2);
                 length--;
             } else {
                 at += width(at);

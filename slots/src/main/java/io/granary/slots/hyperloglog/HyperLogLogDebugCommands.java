@@ -1,5 +1,6 @@
 package io.granary.slots.hyperloglog;
 
+import static io.granary.resp.Segments.setLong;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.DENYOOM;
 import static io.granary.slots.command.CommandFlag.WRITE;
@@ -11,14 +12,12 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.memory.Layouts;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
 /** PFDEBUG and PFSELFTEST, which tests of HyperLogLogs use. */
 public final class HyperLogLogDebugCommands {
-
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.HYPERLOGLOG,
         Command.of("PFDEBUG", "subcommand:string key", HyperLogLogDebugCommands::pfdebug)
@@ -84,7 +83,7 @@ public final class HyperLogLogDebugCommands {
             long seed = call.random().nextLong();
             int checked = 1;
             for (int i = 1; i <= TESTED_ELEMENTS; i++) {
-                element.set(Layouts.LONG, 0, i ^ seed);
+                setLong(element, 0, i ^ seed);
                 long hash = ElementHash.of(element, 0, Long.BYTES);
                 sparse.raise(ElementHash.register(hash), ElementHash.value(hash), sparseBytesMax);
                 dense.raise(ElementHash.register(hash), ElementHash.value(hash), sparseBytesMax);

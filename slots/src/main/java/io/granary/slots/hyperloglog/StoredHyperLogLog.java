@@ -1,5 +1,6 @@
 package io.granary.slots.hyperloglog;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
@@ -11,7 +12,6 @@ import java.lang.foreign.MemorySegment;
  * register. So the first change makes a copy, and the copy is stored at the end.
  */
 final class StoredHyperLogLog {
-
     private static final CommandException OTHER_STRING =
             new CommandException("WRONGTYPE Key is not a valid HyperLogLog string value.");
 
@@ -74,7 +74,7 @@ final class StoredHyperLogLog {
             throw HyperLogLog.CORRUPTED;
         }
         MemorySegment copy = call.scratch(HyperLogLog.room(length, sparseBytesMax));
-        MemorySegment.copy(call.store().memory(), call.store().valueOffset(record), copy, 0, length);
+        Segments.copy(call.store().memory(), call.store().valueOffset(record), copy, 0, length);
         return new HyperLogLog(copy, 0, length);
     }
 

@@ -1,9 +1,13 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
 
 import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +30,6 @@ import java.lang.foreign.MemorySegment;
  * The two parts do not overlap, because buckets lie at multiples of 64.
  */
 final class Bucket {
-
     static final int BYTES = 64;
     static final int LOG = 6;
     static final int ENTRIES = 12;
@@ -91,41 +94,41 @@ final class Bucket {
 
     /** A number with one bit for each entry that is in use. */
     static int taken(MemorySegment memory, long bucket) {
-        return ~bits(zeroBytes(memory.get(LONG, bucket + FIRST_TAGS)), zeroTags(memory.get(LONG, bucket + LAST_TAGS)))
+        return ~bits(zeroBytes(getLong(memory, bucket + FIRST_TAGS)), zeroTags(getLong(memory, bucket + LAST_TAGS)))
                 & (1 << ENTRIES) - 1;
     }
 
     /** The index of an empty place, or -1. */
     static int empty(MemorySegment memory, long bucket, boolean wide) {
-        long empty = zeroBytes(memory.get(LONG, bucket + FIRST_TAGS));
+        long empty = zeroBytes(getLong(memory, bucket + FIRST_TAGS));
         if (empty != 0) {
             return Long.numberOfTrailingZeros(empty) >>> 3;
         }
-        int index = 8 + (Long.numberOfTrailingZeros(zeroTags(memory.get(LONG, bucket + LAST_TAGS))) >>> 3);
+        int index = 8 + (Long.numberOfTrailingZeros(zeroTags(getLong(memory, bucket + LAST_TAGS))) >>> 3);
         return index < entries(wide) ? index : -1;
     }
 
     /** The address of an entry's record; 0 for an empty place. */
     static long record(MemorySegment memory, long bucket, int index, boolean wide) {
-        long units = memory.get(INT, bucket + 4L * index) & 0xFFFFFFFFL;
+        long units = getInt(memory, bucket + 4L * index) & 0xFFFFFFFFL;
         if (wide) {
-            units |= (memory.get(LONG, bucket + HIGH_PARTS) >>> HIGH_BITS * index & HIGH_MASK) << Integer.SIZE;
+            units |= (getLong(memory, bucket + HIGH_PARTS) >>> HIGH_BITS * index & HIGH_MASK) << Integer.SIZE;
         }
         return units << Reference.UNIT_LOG;
     }
 
     static void record(MemorySegment memory, long bucket, int index, boolean wide, long record) {
         long units = record >>> Reference.UNIT_LOG;
-        memory.set(INT, bucket + 4L * index, (int) units);
+        setInt(memory, bucket + 4L * index, (int) units);
         if (wide) {
-            long others = memory.get(LONG, bucket + HIGH_PARTS) & ~(HIGH_MASK << HIGH_BITS * index);
-            memory.set(LONG, bucket + HIGH_PARTS, others | units >>> Integer.SIZE << HIGH_BITS * index);
+            long others = getLong(memory, bucket + HIGH_PARTS) & ~(HIGH_MASK << HIGH_BITS * index);
+            setLong(memory, bucket + HIGH_PARTS, others | units >>> Integer.SIZE << HIGH_BITS * index);
         }
     }
 
     static void put(MemorySegment memory, long bucket, int index, boolean wide, long record, int tag, boolean expiring) {
         record(memory, bucket, index, wide, record);
-        memory.set(BYTE, bucket + FIRST_TAGS + index, (byte) tag);
+        setByte(memory, bucket + FIRST_TAGS + index, (byte) tag);
         if (expiring) {
             expiring(memory, bucket, index, true);
         }
@@ -133,29 +136,29 @@ final class Bucket {
 
     static void clear(MemorySegment memory, long bucket, int index, boolean wide) {
         record(memory, bucket, index, wide, 0);
-        memory.set(BYTE, bucket + FIRST_TAGS + index, (byte) 0);
+        setByte(memory, bucket + FIRST_TAGS + index, (byte) 0);
         expiring(memory, bucket, index, false);
     }
 
     static int expiring(MemorySegment memory, long bucket) {
-        return memory.get(SHORT, bucket + EXPIRING);
+        return getShort(memory, bucket + EXPIRING);
     }
 
     static void expiring(MemorySegment memory, long bucket, int index, boolean expiring) {
         int bits = expiring(memory, bucket);
         int bit = 1 << index;
-        memory.set(SHORT, bucket + EXPIRING, (short) (expiring ? bits | bit : bits & ~bit));
+        setShort(memory, bucket + EXPIRING, (short) (expiring ? bits | bit : bits & ~bit));
     }
 
     static int overflow(MemorySegment memory, long bucket) {
-        return memory.get(BYTE, bucket + OVERFLOW) & 0xFF;
+        return getByte(memory, bucket + OVERFLOW) & 0xFF;
     }
 
     /** Counts an entry that is placed in a later bucket. Returns how many there were before. */
     static int passed(MemorySegment memory, long bucket) {
         int count = overflow(memory, bucket);
         if (count < SATURATED) {
-            memory.set(BYTE, bucket + OVERFLOW, (byte) (count + 1));
+            setByte(memory, bucket + OVERFLOW, (byte) (count + 1));
         }
         return count;
     }
@@ -163,7 +166,7 @@ final class Bucket {
     static void passedNoMore(MemorySegment memory, long bucket) {
         int count = overflow(memory, bucket);
         if (count < SATURATED) {
-            memory.set(BYTE, bucket + OVERFLOW, (byte) (count - 1));
+            setByte(memory, bucket + OVERFLOW, (byte) (count - 1));
         }
     }
 }

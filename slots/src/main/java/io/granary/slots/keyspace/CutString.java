@@ -1,7 +1,9 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +16,6 @@ import java.lang.foreign.MemorySegment;
  * overwrite bytes first copies their pages, unless the snapshot has read them already. The lock of the slot guards this state.
  */
 public final class CutString {
-
     /** The most bytes that a snapshot reads under one lock. A string that is read in pieces must be longer. */
     public static final int PIECE_BYTES = 256 * 1024;
 
@@ -58,7 +59,7 @@ public final class CutString {
         accessClock = store.accessClock(record);
         blessed = notes.isBlessed(record);
         copies = ofCopies.allocateZeroed(tableBytes() + keyLength);
-        MemorySegment.copy(memory, store.keyOffset(record), memory, keyOffset(), keyLength);
+        Segments.copy(memory, store.keyOffset(record), memory, keyOffset(), keyLength);
         ofRecord.pin(record);
     }
 
@@ -78,8 +79,8 @@ public final class CutString {
     void keep(long from, long count) {
         long end = from + Math.min(count, length - from);
         for (long page = Math.max(position, from & -PAGE_BYTES); page < end; page += PAGE_BYTES) {
-            if (memory.get(LONG, entry(page)) == 0) {
-                memory.set(LONG, entry(page), copy(value + page, pageBytes(page)));
+            if (getLong(memory, entry(page)) == 0) {
+                setLong(memory, entry(page), copy(value + page, pageBytes(page)));
             }
         }
     }
@@ -89,7 +90,7 @@ public final class CutString {
             return ONLY_ZEROS;
         }
         long copy = ofCopies.allocate(PAGE_BYTES);
-        MemorySegment.copy(memory, from, memory, copy, count);
+        Segments.copy(memory, from, memory, copy, count);
         return copy;
     }
 
@@ -98,11 +99,11 @@ public final class CutString {
         int count = Math.min(PIECE_BYTES, length - position);
         for (int done = 0; done < count; done += PAGE_BYTES) {
             long page = (long) position + done;
-            long copy = memory.get(LONG, entry(page));
+            long copy = getLong(memory, entry(page));
             if (copy == ONLY_ZEROS) {
-                MemorySegment.copy(ZEROS, 0, memory, into + done, pageBytes(page));
+                Segments.copy(ZEROS, 0, memory, into + done, pageBytes(page));
             } else {
-                MemorySegment.copy(memory, copy == 0 ? value + page : copy, memory, into + done, pageBytes(page));
+                Segments.copy(memory, copy == 0 ? value + page : copy, memory, into + done, pageBytes(page));
             }
             if (copy > 0) {
                 ofCopies.free(copy);
@@ -123,7 +124,7 @@ public final class CutString {
     /** Frees the copies, and the record if its key no longer uses it. No writer may use this object any more. */
     void close() {
         for (long page = position; page < length; page += PAGE_BYTES) {
-            long copy = memory.get(LONG, entry(page));
+            long copy = getLong(memory, entry(page));
             if (copy > 0) {
                 ofCopies.free(copy);
             }

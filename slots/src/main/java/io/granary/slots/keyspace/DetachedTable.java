@@ -1,6 +1,6 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
 
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Reference;
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * <p>If they may come back ({@link FlushedKeys}), the steps first only count them as free. One thread at a time uses a table.
  */
 public final class DetachedTable {
-
     /** The time of a flush whose keys are freed at once. */
     static final long NOT_KEPT = -1;
 
@@ -244,7 +243,7 @@ public final class DetachedTable {
     private void touch(long bucket) {
         long sum = 0;
         for (int entry = 0; entry < Bucket.entries(wide); entry++) {
-            sum += memory.get(LONG, record(bucket, entry));
+            sum += getLong(memory, record(bucket, entry));
         }
         touched += sum;
     }

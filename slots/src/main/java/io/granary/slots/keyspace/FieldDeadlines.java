@@ -1,7 +1,9 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Evacuation;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -23,7 +25,6 @@ import java.lang.foreign.MemorySegment;
  * tree grows and shrinks with the table by whole levels.
  */
 public final class FieldDeadlines {
-
     /** The deadline if no field expires. */
     public static final long NEVER = Long.MAX_VALUE;
 
@@ -119,14 +120,14 @@ public final class FieldDeadlines {
     }
 
     private long deadline(int node) {
-        return node == ROOT ? earliestMs : memory.get(LONG, tree + (long) node * Long.BYTES);
+        return node == ROOT ? earliestMs : getLong(memory, tree + (long) node * Long.BYTES);
     }
 
     private void deadline(int node, long unixMs) {
         if (node == ROOT) {
             earliestMs = unixMs;
         } else {
-            memory.set(LONG, tree + (long) node * Long.BYTES, unixMs);
+            setLong(memory, tree + (long) node * Long.BYTES, unixMs);
         }
     }
 
@@ -151,7 +152,7 @@ public final class FieldDeadlines {
         }
         int kept = 2 * Math.min(ranges, newRanges);
         if (old != 0 && resized != 0) {
-            MemorySegment.copy(memory, old, memory, resized, (long) kept * Long.BYTES);
+            Segments.copy(memory, old, memory, resized, (long) kept * Long.BYTES);
         }
         tree = resized;
         ranges = newRanges;

@@ -1,7 +1,7 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
 
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +14,6 @@ import java.util.List;
  * bytes at once, so a look-up takes a few nanoseconds and creates no object.
  */
 final class GroupMatcher {
-
     private final long[] words;
     private final long[] masks;
     private final int[] lengths;
@@ -52,7 +51,7 @@ final class GroupMatcher {
 
     /** The number of the key's group; {@code otherwise} if the key belongs to none. */
     int of(int database, MemorySegment key, long offset, int length, int otherwise) {
-        long word = length >= Long.BYTES ? key.get(LONG, offset) : firstWord(key, offset, length);
+        long word = length >= Long.BYTES ? getLong(key, offset) : firstWord(key, offset, length);
         for (int i = 0; i < words.length; i++) {
             if ((word & masks[i]) == words[i] && length >= lengths[i]
                     && (databases[i] < 0 || databases[i] == database)
@@ -67,7 +66,7 @@ final class GroupMatcher {
     private static long firstWord(MemorySegment bytes, long offset, int length) {
         long word = 0;
         for (int i = Math.min(length, Long.BYTES) - 1; i >= 0; i--) {
-            word = word << Byte.SIZE | bytes.get(BYTE, offset + i) & 0xFF;
+            word = word << Byte.SIZE | getByte(bytes, offset + i) & 0xFF;
         }
         return word;
     }

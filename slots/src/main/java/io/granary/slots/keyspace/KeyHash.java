@@ -1,9 +1,11 @@
 package io.granary.slots.keyspace;
 
-import io.granary.slots.memory.Layouts;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+
 import io.granary.slots.tree.FieldHash;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The keyed 64-bit hash that determines the places of keys in tables.
@@ -19,10 +21,6 @@ import java.lang.foreign.ValueLayout;
  * have to pass all the full buckets.
  */
 public final class KeyHash implements FieldHash {
-
-    private static final ValueLayout.OfLong LONG = Layouts.LONG;
-    private static final ValueLayout.OfInt INT = Layouts.INT;
-    private static final ValueLayout.OfByte BYTE = Layouts.BYTE;
 
     private static final long ODD_BITS_0 = 0x2d358dccaa6c78a5L;
     private static final long ODD_BITS_1 = 0x8bb84b93962eacc9L;
@@ -79,18 +77,18 @@ public final class KeyHash implements FieldHash {
         long seed = secret0;
         if (length > 16) {
             seed = block(bytes, offset, length, seed);
-            a = bytes.get(LONG, offset + length - 16);
-            b = bytes.get(LONG, offset + length - 8);
+            a = getLong(bytes, offset + length - 16);
+            b = getLong(bytes, offset + length - 8);
         } else if (length >= 8) {
-            a = bytes.get(LONG, offset);
-            b = bytes.get(LONG, offset + length - 8);
+            a = getLong(bytes, offset);
+            b = getLong(bytes, offset + length - 8);
         } else if (length >= 4) {
-            a = bytes.get(INT, offset);
-            b = bytes.get(INT, offset + length - 4);
+            a = getInt(bytes, offset);
+            b = getInt(bytes, offset + length - 4);
         } else if (length > 0) {
-            a = (bytes.get(BYTE, offset) & 0xFFL) << 16
-                    | (bytes.get(BYTE, offset + (length >> 1)) & 0xFF) << 8
-                    | bytes.get(BYTE, offset + length - 1) & 0xFF;
+            a = (getByte(bytes, offset) & 0xFFL) << 16
+                    | (getByte(bytes, offset + (length >> 1)) & 0xFF) << 8
+                    | getByte(bytes, offset + length - 1) & 0xFF;
             b = 0;
         } else {
             a = 0;
@@ -106,7 +104,7 @@ public final class KeyHash implements FieldHash {
         long seed = start;
         long at = offset;
         for (long last = offset + length - 16; at < last; at += 16) {
-            seed = fold(bytes.get(LONG, at) ^ secret1, bytes.get(LONG, at + 8) ^ seed);
+            seed = fold(getLong(bytes, at) ^ secret1, getLong(bytes, at + 8) ^ seed);
         }
         return seed;
     }

@@ -1,7 +1,8 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.IndexTree;
@@ -15,7 +16,6 @@ import java.lang.foreign.MemorySegment;
  * slot's lock.
  */
 final class KeyNotes {
-
     /** The number of a key that is not contained. */
     static final long NONE = 0;
 
@@ -53,7 +53,7 @@ final class KeyNotes {
 
     private long found() {
         PackedElement number = hashes.element();
-        return number.bytes().get(LONG, number.offset() + NUMBER);
+        return getLong(number.bytes(), number.offset() + NUMBER);
     }
 
     /** The number of a key, or {@link #NONE}. */
@@ -80,8 +80,8 @@ final class KeyNotes {
         hashes.open(store, head);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment bytes = arena.allocate(BYTES);
-            bytes.set(BYTE, 0, MARK);
-            bytes.set(LONG, NUMBER, number);
+            setByte(bytes, 0, MARK);
+            setLong(bytes, NUMBER, number);
             hashes.put(hash, bytes, 0, BYTES);
         }
         size = (int) hashes.size();

@@ -1,5 +1,6 @@
 package io.granary.slots.keyspace;
 
+import io.granary.resp.Segments;
 import io.granary.slots.packed.Listpack;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -11,7 +12,6 @@ import java.lang.foreign.ValueLayout;
  * <p>An edit allocates memory before it changes anything. So an edit that runs out of memory changes nothing.
  */
 public final class PackedValue {
-
     /**
      * The largest packed value, whatever its OBJECT ENCODING. Larger values are trees. So an edit never copies more bytes than
      * this.
@@ -142,9 +142,9 @@ public final class PackedValue {
         byte[] moved = new byte[(int) (to - from)];
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, start + from, moved, 0, moved.length);
         if (place < from) {
-            MemorySegment.copy(memory, start + place, memory, start + place + moved.length, from - place);
+            Segments.copy(memory, start + place, memory, start + place + moved.length, from - place);
         } else {
-            MemorySegment.copy(memory, start + to, memory, start + from, place - to);
+            Segments.copy(memory, start + to, memory, start + from, place - to);
         }
         MemorySegment.copy(moved, 0, memory, ValueLayout.JAVA_BYTE, start + (place < from ? place : place - moved.length), moved.length);
     }

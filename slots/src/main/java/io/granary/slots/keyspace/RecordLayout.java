@@ -1,8 +1,11 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
@@ -29,7 +32,6 @@ import java.lang.foreign.MemorySegment;
  * reference to the head of a tree ({@link StoredRecords#head}). The group is a number from {@link MemoryGroups}.
  */
 final class RecordLayout {
-
     static final long HEADER_BYTES = 8;
     static final long NO_EXPIRY = -1;
 
@@ -69,12 +71,12 @@ final class RecordLayout {
 
     /** Sets the flag that the value is a reference to a tree. */
     static void large(MemorySegment memory, long record) {
-        memory.set(LONG, record, header(memory, record) | LARGE_FLAG);
+        setLong(memory, record, header(memory, record) | LARGE_FLAG);
     }
 
     /** Clears the flag that the value is a reference to a tree. */
     static void packed(MemorySegment memory, long record) {
-        memory.set(LONG, record, header(memory, record) & ~LARGE_FLAG);
+        setLong(memory, record, header(memory, record) & ~LARGE_FLAG);
     }
 
     static boolean hasExpiryRoom(long header) {
@@ -96,7 +98,7 @@ final class RecordLayout {
     }
 
     static long header(MemorySegment memory, long record) {
-        return memory.get(LONG, record);
+        return getLong(memory, record);
     }
 
     static int type(long header) {
@@ -118,19 +120,19 @@ final class RecordLayout {
 
     /** Sets the access clock. The type, the encoding and the clock share one 32-bit word, which is written alone. */
     static void clock(MemorySegment memory, long record, int clock) {
-        memory.set(INT, record, memory.get(BYTE, record) & 0xFF | clock << CLOCK_SHIFT);
+        setInt(memory, record, getByte(memory, record) & 0xFF | clock << CLOCK_SHIFT);
     }
 
     static void kind(MemorySegment memory, long record, int kind) {
-        memory.set(BYTE, record, (byte) kind);
+        setByte(memory, record, (byte) kind);
     }
 
     static int keyLength(MemorySegment memory, long record, long header) {
-        return isWide(header) ? memory.get(INT, record + HEADER_BYTES) : (int) (header >>> KEY_SHIFT) & MAX_NARROW_KEY;
+        return isWide(header) ? getInt(memory, record + HEADER_BYTES) : (int) (header >>> KEY_SHIFT) & MAX_NARROW_KEY;
     }
 
     static long valueLength(MemorySegment memory, long record, long header) {
-        return isWide(header) ? memory.get(INT, record + HEADER_BYTES + 4) : header >>> VALUE_SHIFT;
+        return isWide(header) ? getInt(memory, record + HEADER_BYTES + 4) : header >>> VALUE_SHIFT;
     }
 
     static long keyOffset(long record, long header) {
@@ -143,7 +145,7 @@ final class RecordLayout {
 
     /** The expiry as unix time in milliseconds, or {@link #NO_EXPIRY}. */
     static long expiry(MemorySegment memory, long record, long header) {
-        return hasExpiryRoom(header) ? memory.get(LONG, expiryOffset(record, header)) : NO_EXPIRY;
+        return hasExpiryRoom(header) ? getLong(memory, expiryOffset(record, header)) : NO_EXPIRY;
     }
 
     private static long expiryOffset(long record, long header) {
@@ -152,7 +154,7 @@ final class RecordLayout {
 
     /** Sets the expiry of a record that has room for one. */
     static void expiry(MemorySegment memory, long record, long header, long expiryMs) {
-        memory.set(LONG, expiryOffset(record, header), expiryMs);
+        setLong(memory, expiryOffset(record, header), expiryMs);
     }
 
     /** The mark that follows another one. Marks are given and returned as bits of a header. */
@@ -165,7 +167,7 @@ final class RecordLayout {
     }
 
     static void mark(MemorySegment memory, long record, long mark) {
-        memory.set(LONG, record, header(memory, record) & ~MARK_MASK | mark);
+        setLong(memory, record, header(memory, record) & ~MARK_MASK | mark);
     }
 
     static int group(long header) {
@@ -173,7 +175,7 @@ final class RecordLayout {
     }
 
     static void group(MemorySegment memory, long record, int group) {
-        memory.set(LONG, record, header(memory, record) & ~GROUP_MASK | (long) group << GROUP_SHIFT);
+        setLong(memory, record, header(memory, record) & ~GROUP_MASK | (long) group << GROUP_SHIFT);
     }
 
     /** Writes everything before the key. */
@@ -183,12 +185,12 @@ final class RecordLayout {
         long header = mark | (long) group << GROUP_SHIFT | kind | (long) clock << CLOCK_SHIFT;
         if (isWide(keyLength, valueLength)) {
             header |= WIDE_FLAG | EXPIRY_FLAG;
-            memory.set(INT, record + HEADER_BYTES, keyLength);
-            memory.set(INT, record + HEADER_BYTES + 4, (int) valueLength);
+            setInt(memory, record + HEADER_BYTES, keyLength);
+            setInt(memory, record + HEADER_BYTES + 4, (int) valueLength);
         } else {
             header |= (long) keyLength << KEY_SHIFT | valueLength << VALUE_SHIFT | (expiryRoom ? EXPIRY_FLAG : 0);
         }
-        memory.set(LONG, record, header);
+        setLong(memory, record, header);
         if (hasExpiryRoom(header)) {
             expiry(memory, record, header, expiryMs);
         }

@@ -1,12 +1,13 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
 
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 
 /**
- * Loads the data of the next commands into the processor's cache. For each key it reads the bucket of the table, then the
+ * Loads the data of the next commands into the processor's cache. For each key it reads the store, the bucket of its table, the
  * beginning of the record, then the end of a short record. (A longer value is copied with reads that do not wait for each other.)
  *
  * <p><b>Why.</b> A command that runs alone waits for memory twice, because only the bucket tells where the record is. A processor
@@ -19,7 +20,6 @@ import java.lang.foreign.MemorySegment;
  * an instance.
  */
 public final class RecordPrefetch {
-
     /** An entry may lie behind its home bucket. The search ends after this many buckets. */
     private static final int BUCKETS_MAX = 3;
 
@@ -29,6 +29,7 @@ public final class RecordPrefetch {
     private final MemorySegment memory;
     private final boolean wide;
     private final long lastTouchable;
+    private final SlotStore[] stores;
     private final long[] hashes;
     /** For each key, first the address of its bucket, then that of its record. */
     private final long[] places;
@@ -40,17 +41,20 @@ public final class RecordPrefetch {
         memory = keyspace.memory().segment();
         wide = keyspace.memory().isLarge();
         lastTouchable = SlotTable.lastTouchable(memory);
+        stores = new SlotStore[keysMax];
         hashes = new long[keysMax];
         places = new long[keysMax];
     }
 
     public void add(SlotStore store, long hash) {
         hashes[count] = hash;
-        places[count++] = store.table().bucketToTouch(hash);
+        stores[count++] = store;
     }
 
     /** Loads the data of the keys that were added, and removes them from the list. */
     public void run() {
+        touchStores();
+        findBuckets();
         touchBuckets();
         findRecords();
         touchRecords();
@@ -58,10 +62,28 @@ public final class RecordPrefetch {
         count = 0;
     }
 
+    /** A cluster has too many stores for the nearest caches. Each of them consists of several objects. */
+    private void touchStores() {
+        long sum = 0;
+        for (int i = 0; i < count; i++) {
+            SlotStore store = stores[i];
+            sum += store.table.position(1) + store.marks.current() + (store.clients().watched() == null ? 0 : 1);
+        }
+        touched += sum;
+    }
+
+    private void findBuckets() {
+        for (int i = 0; i < count; i++) {
+            places[i] = stores[i].table.bucketToTouch(hashes[i]);
+        }
+        // a store would keep a replaced database alive
+        Arrays.fill(stores, 0, count, null);
+    }
+
     private void touchBuckets() {
         long sum = 0;
         for (int i = 0; i < count; i++) {
-            sum += memory.get(LONG, places[i]);
+            sum += getLong(memory, places[i]);
         }
         touched += sum;
     }
@@ -76,7 +98,7 @@ public final class RecordPrefetch {
     private void touchRecords() {
         long sum = 0;
         for (int i = 0; i < count; i++) {
-            sum += memory.get(LONG, places[i]) + memory.get(LONG, places[i] + Bucket.BYTES);
+            sum += getLong(memory, places[i]) + getLong(memory, places[i] + Bucket.BYTES);
         }
         touched += sum;
     }
@@ -88,7 +110,7 @@ public final class RecordPrefetch {
     private void touchEnds() {
         long sum = 0;
         for (int i = 0; i < count; i++) {
-            sum += memory.get(BYTE, places[i] + Math.min(RecordLayout.narrowBytes(memory.get(LONG, places[i])), REACH_MAX) - 1);
+            sum += getByte(memory, places[i] + Math.min(RecordLayout.narrowBytes(getLong(memory, places[i])), REACH_MAX) - 1);
         }
         touched += sum;
     }
@@ -100,9 +122,9 @@ public final class RecordPrefetch {
     private long probableRecord(long home, long pattern) {
         long bucket = home;
         for (int looked = 0; looked < BUCKETS_MAX && bucket <= lastTouchable; looked++) {
-            long lastWord = memory.get(LONG, bucket + Bucket.LAST_TAGS);
+            long lastWord = getLong(memory, bucket + Bucket.LAST_TAGS);
             int bits = Bucket.bits(
-                    Bucket.zeroBytes(memory.get(LONG, bucket + Bucket.FIRST_TAGS) ^ pattern),
+                    Bucket.zeroBytes(getLong(memory, bucket + Bucket.FIRST_TAGS) ^ pattern),
                     Bucket.zeroTags(lastWord ^ pattern));
             if (bits != 0) {
                 return Bucket.record(memory, bucket, Integer.numberOfTrailingZeros(bits), wide);

@@ -1,12 +1,12 @@
 package io.granary.slots.keyspace;
 
+import static io.granary.resp.Segments.getByte;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 
 /** Keys in which the server keeps data of its own, such as changes that a database has to get. They are never evicted. */
 public final class ReservedKeys {
-
     /** The beginning of the names of keys with changes. */
     public static final String PREFIX = "__granary:queue:";
 
@@ -52,7 +52,7 @@ public final class ReservedKeys {
 
     private static boolean beginsWith(byte[] prefix, MemorySegment key, long offset) {
         // the first byte is enough for nearly all keys
-        return key.get(ValueLayout.JAVA_BYTE, offset) == prefix[0]
+        return getByte(key, offset) == prefix[0]
                 && MemorySegment.mismatch(key, offset, offset + prefix.length, MemorySegment.ofArray(prefix), 0, prefix.length) < 0;
     }
 

@@ -81,6 +81,8 @@ public final class StripeLock {
      * lock.
      */
     private final SequencedSet<ReadyKey> ready = new LinkedHashSet<>();
+    /** Whether there are such keys. Each command asks, and the set is rarely in the processor's cache. */
+    private boolean anyReady;
 
     /**
      * Loads the lock into the processor's cache before this thread takes it. If another core has used the lock, that takes longer than
@@ -304,15 +306,17 @@ public final class StripeLock {
     /** Adds a key that has changed and that clients wait for. */
     void ready(ReadyKey key) {
         ready.add(key);
+        anyReady = true;
     }
 
     /** Whether any key has changed that clients wait for. */
     public boolean hasReadyKeys() {
-        return !ready.isEmpty();
+        return anyReady;
     }
 
     /** Removes and returns the first key that has changed and that clients wait for. */
     public ReadyKey nextReadyKey() {
+        anyReady = ready.size() > 1;
         return ready.removeFirst();
     }
 

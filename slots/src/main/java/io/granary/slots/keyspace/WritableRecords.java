@@ -1,6 +1,6 @@
 package io.granary.slots.keyspace;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.RemovedTrees;
@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * memory before it changes anything.
  */
 abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
-
     /** The length of a value that a reference to a tree will replace. */
     public static final int REFERENCE_BYTES = Reference.BYTES;
 
@@ -113,8 +112,8 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         int group = database.groups.of(database.index, key, keyOffset, keyLength);
         long record = heap.allocate(head + keyLength + valueLength);
         RecordLayout.writeHead(memory, record, marks.ofNew(), group, kind, 0, keyLength, valueLength, expires, expiryMs);
-        Layouts.copy(key, keyOffset, memory, record + head, keyLength);
-        Layouts.copy(value, valueOffset, memory, record + head + keyLength, valueLength);
+        Segments.copy(key, keyOffset, memory, record + head, keyLength);
+        Segments.copy(value, valueOffset, memory, record + head + keyLength, valueLength);
         table.add(record, hash, expires);
         addBytes(heap.capacity(record));
         database.groups.added(slot, group, heap.capacity(record), expires);
@@ -170,7 +169,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
             }
             header = header(target);
         }
-        Layouts.copy(value, valueOffset, memory, RecordLayout.valueOffset(memory, target, header), valueLength);
+        Segments.copy(value, valueOffset, memory, RecordLayout.valueOffset(memory, target, header), valueLength);
         if (tree != SlotStore.NONE) {
             discard(tree);
         }
@@ -315,12 +314,12 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
             return record;
         }
         if (newLength < length) {
-            MemorySegment.copy(memory, value + at + removed, memory, value + at + added, behind);
+            Segments.copy(memory, value + at + removed, memory, value + at + added, behind);
             return reshape(record, hash, newLength, newLength, RecordLayout.kind(header), expiry(record), false);
         }
         long moved = reshape(record, hash, length, newLength, RecordLayout.kind(header), expiry(record), false);
         long movedValue = valueOffset(moved);
-        MemorySegment.copy(memory, movedValue + at + removed, memory, movedValue + at + added, behind);
+        Segments.copy(memory, movedValue + at + removed, memory, movedValue + at + added, behind);
         return moved;
     }
 
@@ -342,10 +341,10 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         if (target == record) {
             noteExpiry(record, hash, expired, expires);
             if (head != RecordLayout.headBytes(header)) {
-                MemorySegment.copy(memory, RecordLayout.keyOffset(record, header), memory, record + head, keyLength + kept);
+                Segments.copy(memory, RecordLayout.keyOffset(record, header), memory, record + head, keyLength + kept);
             }
         } else {
-            Layouts.copy(memory, RecordLayout.keyOffset(record, header), memory, target + head, keyLength + kept);
+            Segments.copy(memory, RecordLayout.keyOffset(record, header), memory, target + head, keyLength + kept);
             noteExpiry(record, hash, expired, expires);
             table.repoint(table.place(record, hash), target);
             addBytes(heap.capacity(target) - capacity, RecordLayout.group(header));

@@ -8,6 +8,7 @@ import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RW;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
@@ -25,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** LMOVEM and BLMOVEM of Redis 8: they move several elements from an end of one list to an end of another. */
 public final class MoveManyCommands {
-
     private static final String COMPLEXITY = "O(N) where N is the number of elements moved.";
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
@@ -134,7 +134,7 @@ public final class MoveManyCommands {
                 if (copy.byteSize() < element.length()) {
                     copy = arena.allocate(Math.max(64, 2L * element.length()));
                 }
-                MemorySegment.copy(element.bytes(), element.offset(), copy, 0, element.length());
+                Segments.copy(element.bytes(), element.offset(), copy, 0, element.length());
                 target.grow(1, element.length(), call.settings().limits());
                 target.push(to, copy, 0, element.length());
             }

@@ -1,5 +1,6 @@
 package io.granary.slots.memory;
 
+import io.granary.resp.Segments;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -17,7 +18,6 @@ import java.util.function.BooleanSupplier;
  * necessary, and do no other harm. One thread at a time uses an evacuation.
  */
 public final class Evacuation {
-
     /** The entries of the page table that one step reads, and the slabs that it opens. Both take some microseconds. */
     private static final int PAGES_PER_STEP = 256;
 
@@ -123,7 +123,7 @@ public final class Evacuation {
             // other threads have just opened and filled all closed slabs
             return allocation;
         }
-        Layouts.copy(memory.segment(), allocation, memory.segment(), copy, bytes);
+        Segments.copy(memory.segment(), allocation, memory.segment(), copy, bytes);
         heap.free(allocation);
         moves++;
         return copy;

@@ -1,7 +1,11 @@
 package io.granary.slots.memory;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setShort;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -20,15 +24,11 @@ import java.lang.invoke.VarHandle;
  * lock of the page allocator is taken.
  */
 public final class Heap {
-
     private static final byte POISON = (byte) 0xDB;
     private static final long POISONED_LONG = 0xDBDBDBDBDBDBDBDBL;
     private static final int LINK_BYTES = Short.BYTES;
     /** Where the lists of closed slabs begin. */
     private static final int CLOSED = SizeClasses.COUNT;
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
-    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final VarHandle USED_BYTES;
 
     static {
@@ -143,7 +143,7 @@ public final class Heap {
             long cell;
             if (freed != 0) {
                 cell = start + ((freed - 1L) << 3);
-                table.freed(slab, segment.get(SHORT, cell));
+                table.freed(slab, getShort(segment, cell));
                 if (poison) {
                     checkPoison(cell, size);
                 }
@@ -265,7 +265,7 @@ public final class Heap {
         }
         lock.lock();
         try {
-            segment.set(SHORT, offset, (short) table.freed(slab));
+            setShort(segment, offset, (short) table.freed(slab));
             table.freed(slab, (int) (offset - ((long) slab << PageTable.PAGE_LOG) >>> 3) + 1);
             int used = table.used(slab);
             table.used(slab, used - 1);
@@ -340,7 +340,7 @@ public final class Heap {
         long end = cell + size;
         for (long i = cell + LINK_BYTES; i < end; i++) {
             boolean whole = (i & 7) == 0 && end - i >= Long.BYTES;
-            if (whole ? segment.get(LONG, i) != POISONED_LONG : segment.get(BYTE, i) != POISON) {
+            if (whole ? getLong(segment, i) != POISONED_LONG : getByte(segment, i) != POISON) {
                 throw new IllegalStateException(
                         "freed memory was written to at " + i + " in the cell " + cell + " of " + size);
             }

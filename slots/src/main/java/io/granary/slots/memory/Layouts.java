@@ -1,5 +1,11 @@
 package io.granary.slots.memory;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
+
+import io.granary.resp.Segments;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -10,7 +16,6 @@ import java.nio.ByteOrder;
  * bytes.
  */
 public final class Layouts {
-
     public static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     public static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     public static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -28,31 +33,30 @@ public final class Layouts {
         return copy;
     }
 
+    /** The eight bytes at an offset. Zeros stand for those after the end of the segment. */
+    public static long word(MemorySegment bytes, long offset) {
+        return bytes.byteSize() - offset >= Long.BYTES ? getLong(bytes, offset) : lastWord(bytes, offset);
+    }
+
+    private static long lastWord(MemorySegment bytes, long offset) {
+        long word = 0;
+        for (long at = bytes.byteSize() - 1; at >= offset; at--) {
+            word = word << Byte.SIZE | getByte(bytes, at) & 0xFF;
+        }
+        return word;
+    }
+
     public static boolean equal(MemorySegment one, long oneOffset, MemorySegment other, long otherOffset, int length) {
         if (length < 8) {
-            return equalShort(one, oneOffset, other, otherOffset, length);
+            return ((word(one, oneOffset) ^ word(other, otherOffset)) & ~(-1L << Byte.SIZE * length)) == 0;
         }
         int last = length - 8;
         for (int i = 0; i < last; i += 8) {
-            if (one.get(LONG, oneOffset + i) != other.get(LONG, otherOffset + i)) {
+            if (getLong(one, oneOffset + i) != getLong(other, otherOffset + i)) {
                 return false;
             }
         }
-        return one.get(LONG, oneOffset + last) == other.get(LONG, otherOffset + last);
-    }
-
-    private static boolean equalShort(
-            MemorySegment one, long oneOffset, MemorySegment other, long otherOffset, int length) {
-        if (length >= 4) {
-            return one.get(INT, oneOffset) == other.get(INT, otherOffset)
-                    && one.get(INT, oneOffset + length - 4) == other.get(INT, otherOffset + length - 4);
-        }
-        for (int i = 0; i < length; i++) {
-            if (one.get(BYTE, oneOffset + i) != other.get(BYTE, otherOffset + i)) {
-                return false;
-            }
-        }
-        return true;
+        return getLong(one, oneOffset + last) == getLong(other, otherOffset + last);
     }
 
     /** Compares bytes as memcmp does, and then the lengths. The result is negative if the first bytes are lower. */
@@ -61,34 +65,31 @@ public final class Layouts {
         int common = Math.min(oneLength, otherLength);
         int i = 0;
         for (; i <= common - 8; i += 8) {
-            long a = one.get(LONG, oneOffset + i);
-            long b = other.get(LONG, otherOffset + i);
+            long a = getLong(one, oneOffset + i);
+            long b = getLong(other, otherOffset + i);
             if (a != b) {
                 return Long.compareUnsigned(Long.reverseBytes(a), Long.reverseBytes(b));
             }
         }
-        for (; i < common; i++) {
-            int difference = (one.get(BYTE, oneOffset + i) & 0xFF) - (other.get(BYTE, otherOffset + i) & 0xFF);
-            if (difference != 0) {
-                return difference;
-            }
-        }
-        return Integer.compare(oneLength, otherLength);
+        long rest = ~(-1L << Byte.SIZE * (common - i));
+        long a = word(one, oneOffset + i) & rest;
+        long b = word(other, otherOffset + i) & rest;
+        return a != b ? Long.compareUnsigned(Long.reverseBytes(a), Long.reverseBytes(b)) : Integer.compare(oneLength, otherLength);
     }
 
     /** Copies bytes. The source and the target must not overlap. */
     public static void copy(MemorySegment from, long fromOffset, MemorySegment to, long toOffset, long length) {
         if (length > SHORT_COPY) {
-            MemorySegment.copy(from, fromOffset, to, toOffset, length);
+            Segments.copy(from, fromOffset, to, toOffset, length);
         } else if (length >= 8) {
             int last = (int) length - 8;
             for (int i = 0; i < last; i += 8) {
-                to.set(LONG, toOffset + i, from.get(LONG, fromOffset + i));
+                setLong(to, toOffset + i, getLong(from, fromOffset + i));
             }
-            to.set(LONG, toOffset + last, from.get(LONG, fromOffset + last));
+            setLong(to, toOffset + last, getLong(from, fromOffset + last));
         } else {
             for (int i = 0; i < length; i++) {
-                to.set(BYTE, toOffset + i, from.get(BYTE, fromOffset + i));
+                setByte(to, toOffset + i, getByte(from, fromOffset + i));
             }
         }
     }

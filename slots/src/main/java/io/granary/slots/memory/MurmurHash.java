@@ -1,14 +1,13 @@
 package io.granary.slots.memory;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
 
 import java.lang.foreign.MemorySegment;
 
 /** The hashes MurmurHash2 and MurmurHash64A of bytes in native memory. Redis stores values that depend on them. */
 public final class MurmurHash {
-
     private static final long FACTOR = 0xC6A4A7935BD1E995L;
     private static final int SHIFT = 47;
     private static final int SHORT_FACTOR = 0x5BD1E995;
@@ -22,12 +21,12 @@ public final class MurmurHash {
         long hash = seed ^ length * FACTOR;
         long words = length & -Long.BYTES;
         for (long i = 0; i < words; i += Long.BYTES) {
-            long word = bytes.get(LONG, offset + i) * FACTOR;
+            long word = getLong(bytes, offset + i) * FACTOR;
             hash = (hash ^ (word ^ word >>> SHIFT) * FACTOR) * FACTOR;
         }
         if (words < length) {
             for (long i = words; i < length; i++) {
-                hash ^= (long) (bytes.get(BYTE, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
+                hash ^= (long) (getByte(bytes, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
             }
             hash *= FACTOR;
         }
@@ -40,12 +39,12 @@ public final class MurmurHash {
         int hash = seed ^ length;
         int words = length & -Integer.BYTES;
         for (int i = 0; i < words; i += Integer.BYTES) {
-            int word = bytes.get(INT, offset + i) * SHORT_FACTOR;
+            int word = getInt(bytes, offset + i) * SHORT_FACTOR;
             hash = hash * SHORT_FACTOR ^ (word ^ word >>> SHORT_SHIFT) * SHORT_FACTOR;
         }
         if (words < length) {
             for (int i = words; i < length; i++) {
-                hash ^= (bytes.get(BYTE, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
+                hash ^= (getByte(bytes, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
             }
             hash *= SHORT_FACTOR;
         }

@@ -1,5 +1,6 @@
 package io.granary.slots.memory;
 
+import io.granary.resp.Segments;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -10,7 +11,6 @@ import java.lang.foreign.ValueLayout;
  * order, it needs only one pass.
  */
 public final class NativeSort {
-
     private static final ValueLayout.OfLong NUMBER = ValueLayout.JAVA_LONG;
 
     /** Insertion sort creates runs of this length. */
@@ -99,7 +99,7 @@ public final class NativeSort {
             return;
         }
         long leftCount = middle - from;
-        MemorySegment.copy(numbers, from * NUMBER.byteSize(), left, 0, leftCount * NUMBER.byteSize());
+        Segments.copy(numbers, from * NUMBER.byteSize(), left, 0, leftCount * NUMBER.byteSize());
         long taken = 0;
         long right = middle;
         for (long at = from; taken < leftCount; at++) {

@@ -1,7 +1,12 @@
 package io.granary.slots.memory;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * The state of each page of the region. Each page has an entry of 32 bytes. The table lies at the beginning of the region itself,
@@ -12,7 +17,6 @@ import java.lang.foreign.ValueLayout;
  * it also contains where the run begins. So when the next run becomes free, it finds this neighbour.
  */
 final class PageTable {
-
     static final int PAGE_LOG = 14;
     static final int PAGE_BYTES = 1 << PAGE_LOG;
 
@@ -42,10 +46,6 @@ final class PageTable {
     private static final int NEXT = 20;
     private static final int PREVIOUS = 24;
 
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED;
-
     private final MemorySegment memory;
 
     PageTable(MemorySegment memory) {
@@ -57,19 +57,19 @@ final class PageTable {
     }
 
     private int get(int page, int field) {
-        return memory.get(INT, ((long) page << ENTRY_LOG) + field);
+        return getInt(memory, ((long) page << ENTRY_LOG) + field);
     }
 
     private void set(int page, int field, int value) {
-        memory.set(INT, ((long) page << ENTRY_LOG) + field, value);
+        setInt(memory, ((long) page << ENTRY_LOG) + field, value);
     }
 
     private int getShort(int page, int field) {
-        return memory.get(SHORT, ((long) page << ENTRY_LOG) + field);
+        return Segments.getShort(memory, ((long) page << ENTRY_LOG) + field);
     }
 
     private void setShort(int page, int field, int value) {
-        memory.set(SHORT, ((long) page << ENTRY_LOG) + field, (short) value);
+        Segments.setShort(memory, ((long) page << ENTRY_LOG) + field, (short) value);
     }
 
     /** The first page of the run that contains this page. */
@@ -92,37 +92,37 @@ final class PageTable {
 
     /** The kind of a run. The page must be the first or the last one of the run. */
     byte kind(int page) {
-        return memory.get(BYTE, ((long) page << ENTRY_LOG) + KIND);
+        return getByte(memory, ((long) page << ENTRY_LOG) + KIND);
     }
 
     void kind(int page, byte kind) {
-        memory.set(BYTE, ((long) page << ENTRY_LOG) + KIND, kind);
+        setByte(memory, ((long) page << ENTRY_LOG) + KIND, kind);
     }
 
     int sizeClass(int page) {
-        return memory.get(BYTE, ((long) page << ENTRY_LOG) + SIZE_CLASS);
+        return getByte(memory, ((long) page << ENTRY_LOG) + SIZE_CLASS);
     }
 
     void sizeClass(int page, int sizeClass) {
-        memory.set(BYTE, ((long) page << ENTRY_LOG) + SIZE_CLASS, (byte) sizeClass);
+        setByte(memory, ((long) page << ENTRY_LOG) + SIZE_CLASS, (byte) sizeClass);
     }
 
     /** The number of the heap whose slab begins at this page. It is 0 for all other pages, so the table can be searched for slabs. */
     int owner(int page) {
-        return memory.get(BYTE, ((long) page << ENTRY_LOG) + OWNER);
+        return getByte(memory, ((long) page << ENTRY_LOG) + OWNER);
     }
 
     void owner(int page, int heap) {
-        memory.set(BYTE, ((long) page << ENTRY_LOG) + OWNER, (byte) heap);
+        setByte(memory, ((long) page << ENTRY_LOG) + OWNER, (byte) heap);
     }
 
     /** Whether a slab begins at this page that an {@link Evacuation} is emptying. */
     boolean isClosed(int page) {
-        return memory.get(BYTE, ((long) page << ENTRY_LOG) + CLOSED) != 0;
+        return getByte(memory, ((long) page << ENTRY_LOG) + CLOSED) != 0;
     }
 
     void closed(int page, boolean closed) {
-        memory.set(BYTE, ((long) page << ENTRY_LOG) + CLOSED, (byte) (closed ? 1 : 0));
+        setByte(memory, ((long) page << ENTRY_LOG) + CLOSED, (byte) (closed ? 1 : 0));
     }
 
     /** The number of cells of a slab that are in use. */

@@ -1,6 +1,6 @@
 package io.granary.slots.packed;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 
 /** Parses doubles as C's {@code strtod} does. Redis uses this function for scores, distances, weights and bounds. */
 public final class DoubleParser {
-
     /** The longest text that is parsed. No program writes a longer number. */
     private static final int TEXT_BYTES_MAX = 8192;
 
@@ -34,12 +33,12 @@ public final class DoubleParser {
      * large becomes infinite.
      */
     public static double parse(MemorySegment bytes, long offset, int length) {
-        boolean negative = length > 0 && bytes.get(BYTE, offset) == '-';
+        boolean negative = length > 0 && getByte(bytes, offset) == '-';
         long digits = 0;
         int count = 0;
         int behindPoint = -1;
         for (int i = negative ? 1 : 0; i < length; i++) {
-            int character = bytes.get(BYTE, offset + i);
+            int character = getByte(bytes, offset + i);
             if (character >= '0' && character <= '9') {
                 digits = digits * 10 + character - '0';
                 count++;
@@ -107,13 +106,13 @@ public final class DoubleParser {
         double value = parse(bytes, offset, length);
         boolean outOfRange = Double.isInfinite(value) && hasDigit(bytes, offset, length, '0')
                 || value == 0 && hasDigit(bytes, offset, length, '1');
-        return length == 0 || outOfRange || SPACE.indexOf(bytes.get(BYTE, offset)) >= 0 ? Double.NaN : value;
+        return length == 0 || outOfRange || SPACE.indexOf(getByte(bytes, offset)) >= 0 ? Double.NaN : value;
     }
 
     /** Whether there is a digit before the exponent. {@code least} is the lowest character that counts as a digit. */
     private static boolean hasDigit(MemorySegment bytes, long offset, int length, char least) {
-        for (int i = 0; i < length && (bytes.get(BYTE, offset + i) | 0x20) != 'e'; i++) {
-            int character = bytes.get(BYTE, offset + i);
+        for (int i = 0; i < length && (getByte(bytes, offset + i) | 0x20) != 'e'; i++) {
+            int character = getByte(bytes, offset + i);
             if (character >= least && character <= '9') {
                 return true;
             }

@@ -1,8 +1,11 @@
 package io.granary.slots.packed;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
 
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -15,7 +18,6 @@ import java.util.Arrays;
  * </pre>
  */
 public final class IntegerSet {
-
     public static final int HEADER_BYTES = 8;
 
     private static final int COUNT_OFFSET = 4;
@@ -23,17 +25,17 @@ public final class IntegerSet {
     private IntegerSet() {}
 
     public static void writeHeader(MemorySegment memory, long set, int width, int count) {
-        memory.set(INT, set, width);
-        memory.set(INT, set + COUNT_OFFSET, count);
+        setInt(memory, set, width);
+        setInt(memory, set + COUNT_OFFSET, count);
     }
 
     /** The number of bytes of each integer. */
     public static int width(MemorySegment memory, long set) {
-        return memory.get(INT, set);
+        return getInt(memory, set);
     }
 
     public static int count(MemorySegment memory, long set) {
-        return memory.get(INT, set + COUNT_OFFSET);
+        return getInt(memory, set + COUNT_OFFSET);
     }
 
     /** The number of bytes that an integer needs. */
@@ -49,9 +51,9 @@ public final class IntegerSet {
     private static long get(MemorySegment memory, long set, int width, int index) {
         long at = set + HEADER_BYTES + (long) index * width;
         return switch (width) {
-            case Short.BYTES -> memory.get(SHORT, at);
-            case Integer.BYTES -> memory.get(INT, at);
-            default -> memory.get(LONG, at);
+            case Short.BYTES -> getShort(memory, at);
+            case Integer.BYTES -> getInt(memory, at);
+            default -> getLong(memory, at);
         };
     }
 
@@ -60,9 +62,9 @@ public final class IntegerSet {
         int width = width(memory, set);
         long at = set + HEADER_BYTES + (long) index * width;
         switch (width) {
-            case Short.BYTES -> memory.set(SHORT, at, (short) value);
-            case Integer.BYTES -> memory.set(INT, at, (int) value);
-            default -> memory.set(LONG, at, value);
+            case Short.BYTES -> setShort(memory, at, (short) value);
+            case Integer.BYTES -> setInt(memory, at, (int) value);
+            default -> setLong(memory, at, value);
         }
     }
 

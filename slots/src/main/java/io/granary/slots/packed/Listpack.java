@@ -1,10 +1,15 @@
 package io.granary.slots.packed;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
@@ -21,7 +26,6 @@ import java.lang.foreign.MemorySegment;
  * The methods do not check the bytes; only {@link #isValid} does.
  */
 public final class Listpack {
-
     /** Bytes before the first element. */
     public static final int HEADER_BYTES = 6;
 
@@ -70,27 +74,27 @@ public final class Listpack {
     /** Writes a listpack without elements. */
     public static void writeEmpty(MemorySegment memory, long listpack) {
         writeHeader(memory, listpack, EMPTY_BYTES, 0);
-        memory.set(BYTE, listpack + HEADER_BYTES, (byte) END);
+        setByte(memory, listpack + HEADER_BYTES, (byte) END);
     }
 
     /** Writes the length of the listpack and the number of its elements. */
     public static void writeHeader(MemorySegment memory, long listpack, long bytes, long count) {
-        memory.set(INT, listpack, (int) bytes);
-        memory.set(SHORT, listpack + COUNT_OFFSET, (short) Math.min(count, UNKNOWN_COUNT));
+        setInt(memory, listpack, (int) bytes);
+        setShort(memory, listpack + COUNT_OFFSET, (short) Math.min(count, UNKNOWN_COUNT));
     }
 
     /** Writes the byte after the last element. */
     public static void writeEnd(MemorySegment memory, long end) {
-        memory.set(BYTE, end, (byte) END);
+        setByte(memory, end, (byte) END);
     }
 
     public static long bytes(MemorySegment memory, long listpack) {
-        return Integer.toUnsignedLong(memory.get(INT, listpack));
+        return Integer.toUnsignedLong(getInt(memory, listpack));
     }
 
     /** The number of elements. If there are 65535 or more, this method counts them one by one. */
     public static long count(MemorySegment memory, long listpack) {
-        int count = memory.get(SHORT, listpack + COUNT_OFFSET) & 0xFFFF;
+        int count = getShort(memory, listpack + COUNT_OFFSET) & 0xFFFF;
         return count == UNKNOWN_COUNT ? counted(memory, listpack) : count;
     }
 
@@ -115,12 +119,12 @@ public final class Listpack {
     }
 
     public static boolean isEnd(MemorySegment memory, long at) {
-        return memory.get(BYTE, at) == (byte) END;
+        return getByte(memory, at) == (byte) END;
     }
 
     /** The next element, or the end of the listpack. */
     public static long next(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         // A walk waits for the size of each element in turn. The most common one is computed sooner than it is read from the table.
         if (isShortString(first)) {
             return element + first - STRING_6 + 2;
@@ -145,7 +149,7 @@ public final class Listpack {
         long from = at - 1;
         int group;
         do {
-            group = memory.get(BYTE, from--);
+            group = getByte(memory, from--);
             bytes |= (long) (group & 0x7F) << shift;
             shift += 7;
         } while (group < 0);
@@ -154,10 +158,10 @@ public final class Listpack {
 
     /** The length of an element's encoding and data. */
     private static long dataBytes(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         if (first >= 0xE0 && first <= STRING_32) {
             return first == STRING_32
-                    ? 5 + Integer.toUnsignedLong(memory.get(INT, element + 1)) : 2L + stringLength(memory, element);
+                    ? 5 + Integer.toUnsignedLong(getInt(memory, element + 1)) : 2L + stringLength(memory, element);
         }
         if (first > INTEGER_64) {
             throw new IllegalStateException("no element of a listpack begins with " + first);
@@ -192,30 +196,30 @@ public final class Listpack {
     // -- reading one element
 
     public static boolean isInteger(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         return first < 0x80 || first >= 0xC0 && first < 0xE0 || first > STRING_32;
     }
 
     /** The value of an element that is an integer. */
     public static long integer(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         if (first < 0x80) {
             return first;
         }
         if (first < 0xE0) {
-            int value = (first & 0x1F) << 8 | memory.get(BYTE, element + 1) & 0xFF;
+            int value = (first & 0x1F) << 8 | getByte(memory, element + 1) & 0xFF;
             return value < INTEGER_13_LIMIT ? value : value - 2 * INTEGER_13_LIMIT;
         }
         return switch (first) {
-            case INTEGER_16 -> memory.get(SHORT, element + 1);
-            case INTEGER_24 -> memory.get(SHORT, element + 1) & 0xFFFF | memory.get(BYTE, element + 3) << 16;
-            case INTEGER_32 -> memory.get(INT, element + 1);
-            default -> memory.get(LONG, element + 1);
+            case INTEGER_16 -> getShort(memory, element + 1);
+            case INTEGER_24 -> getShort(memory, element + 1) & 0xFFFF | getByte(memory, element + 3) << 16;
+            case INTEGER_32 -> getInt(memory, element + 1);
+            default -> getLong(memory, element + 1);
         };
     }
 
     public static long stringOffset(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         if (first < 0xC0) {
             return element + 1;
         }
@@ -223,13 +227,13 @@ public final class Listpack {
     }
 
     public static int stringLength(MemorySegment memory, long element) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         if (first < 0xC0) {
             return first & STRING_6_MAX;
         }
         return first == STRING_32
-                ? memory.get(INT, element + 1)
-                : (first & 0xF) << 8 | memory.get(BYTE, element + 1) & 0xFF;
+                ? getInt(memory, element + 1)
+                : (first & 0xF) << 8 | getByte(memory, element + 1) & 0xFF;
     }
 
     /** The length of the longest element, with integers as text. */
@@ -267,11 +271,11 @@ public final class Listpack {
 
     private static long findString(MemorySegment memory, long from, int step, MemorySegment bytes, long offset, int length) {
         // The names in a collection often have the same length and beginning. So their last four bytes are compared first.
-        int tail = length < Integer.BYTES ? 0 : bytes.get(INT, offset + length - Integer.BYTES);
+        int tail = length < Integer.BYTES ? 0 : getInt(bytes, offset + length - Integer.BYTES);
         long at = from;
-        for (int first; (first = memory.get(BYTE, at) & 0xFF) != END; at = skip(memory, at, step)) {
+        for (int first; (first = getByte(memory, at) & 0xFF) != END; at = skip(memory, at, step)) {
             boolean possible = isShortString(first)
-                    ? first - STRING_6 == length && (length < Integer.BYTES || memory.get(INT, at + 1 + length - Integer.BYTES) == tail)
+                    ? first - STRING_6 == length && (length < Integer.BYTES || getInt(memory, at + 1 + length - Integer.BYTES) == tail)
                     : !isInteger(memory, at);
             if (possible && isEqualString(memory, at, bytes, offset, length)) {
                 return at;
@@ -347,23 +351,23 @@ public final class Listpack {
             return write(IntegerText.parse(bytes, offset, length), memory, element);
         }
         long data = beginString(length, memory, element);
-        Layouts.copy(bytes, offset, memory, data, length);
+        Segments.copy(bytes, offset, memory, data, length);
         return endString(memory, element, data + length);
     }
 
     /** Writes the bytes before the data of a string element. Returns where the data begins. */
     static long beginString(int length, MemorySegment memory, long element) {
         if (length <= STRING_6_MAX) {
-            memory.set(BYTE, element, (byte) (STRING_6 | length));
+            setByte(memory, element, (byte) (STRING_6 | length));
             return element + 1;
         }
         if (length <= STRING_12_MAX) {
-            memory.set(BYTE, element, (byte) (0xE0 | length >>> 8));
-            memory.set(BYTE, element + 1, (byte) length);
+            setByte(memory, element, (byte) (0xE0 | length >>> 8));
+            setByte(memory, element + 1, (byte) length);
             return element + 2;
         }
-        memory.set(BYTE, element, (byte) STRING_32);
-        memory.set(INT, element + 1, length);
+        setByte(memory, element, (byte) STRING_32);
+        setInt(memory, element + 1, length);
         return element + 5;
     }
 
@@ -376,27 +380,27 @@ public final class Listpack {
     public static long write(long value, MemorySegment memory, long element) {
         int data = (int) elementBytes(value) - 1;
         switch (data) {
-            case 1 -> memory.set(BYTE, element, (byte) value);
+            case 1 -> setByte(memory, element, (byte) value);
             case 2 -> {
-                memory.set(BYTE, element, (byte) (0xC0 | value >> 8 & 0x1F));
-                memory.set(BYTE, element + 1, (byte) value);
+                setByte(memory, element, (byte) (0xC0 | value >> 8 & 0x1F));
+                setByte(memory, element + 1, (byte) value);
             }
             case 3 -> {
-                memory.set(BYTE, element, (byte) INTEGER_16);
-                memory.set(SHORT, element + 1, (short) value);
+                setByte(memory, element, (byte) INTEGER_16);
+                setShort(memory, element + 1, (short) value);
             }
             case 4 -> {
-                memory.set(BYTE, element, (byte) INTEGER_24);
-                memory.set(SHORT, element + 1, (short) value);
-                memory.set(BYTE, element + 3, (byte) (value >> 16));
+                setByte(memory, element, (byte) INTEGER_24);
+                setShort(memory, element + 1, (short) value);
+                setByte(memory, element + 3, (byte) (value >> 16));
             }
             case 5 -> {
-                memory.set(BYTE, element, (byte) INTEGER_32);
-                memory.set(INT, element + 1, (int) value);
+                setByte(memory, element, (byte) INTEGER_32);
+                setInt(memory, element + 1, (int) value);
             }
             default -> {
-                memory.set(BYTE, element, (byte) INTEGER_64);
-                memory.set(LONG, element + 1, value);
+                setByte(memory, element, (byte) INTEGER_64);
+                setLong(memory, element + 1, value);
             }
         }
         return writeLength(data, memory, element + data);
@@ -406,7 +410,7 @@ public final class Listpack {
         int groups = lengthBytes(dataBytes);
         for (int i = 0; i < groups; i++) {
             int group = (int) (dataBytes >>> 7 * (groups - 1 - i)) & 0x7F;
-            memory.set(BYTE, at + i, (byte) (i == 0 ? group : group | 0x80));
+            setByte(memory, at + i, (byte) (i == 0 ? group : group | 0x80));
         }
         return at + groups;
     }
@@ -437,13 +441,13 @@ public final class Listpack {
             at = next;
             count++;
         }
-        int told = memory.get(SHORT, listpack + COUNT_OFFSET) & 0xFFFF;
+        int told = getShort(memory, listpack + COUNT_OFFSET) & 0xFFFF;
         return isEnd(memory, end) && (told == UNKNOWN_COUNT || told == count);
     }
 
     /** The offset after an element if the whole element lies before {@code end}; otherwise -1. */
     private static long checkedNext(MemorySegment memory, long element, long end) {
-        int first = memory.get(BYTE, element) & 0xFF;
+        int first = getByte(memory, element) & 0xFF;
         int encoding = first < 0xC0 ? 1 : first == STRING_32 ? 5 : first < 0xF0 ? 2 : 1;
         if (first > INTEGER_64 || end - element < encoding) {
             return -1;
@@ -455,7 +459,7 @@ public final class Listpack {
         }
         long told = 0;
         for (int i = 0; i < groups; i++) {
-            int group = memory.get(BYTE, element + bytes + i);
+            int group = getByte(memory, element + bytes + i);
             if (group < 0 != i > 0) {
                 return -1;
             }

@@ -1,10 +1,10 @@
 package io.granary.slots.packed;
 
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 
 /** Writes a listpack element by element. Its memory grows with the number of elements. */
 public final class ListpackBuilder {
-
     private final NativeBytes listpack;
     private long count;
 
@@ -40,7 +40,7 @@ public final class ListpackBuilder {
         MemorySegment grown = listpack.resize(at + Listpack.stringBytes(bytes));
         long inner = Listpack.beginString((int) bytes, grown, at);
         Listpack.writeHeader(grown, inner, bytes, elements);
-        MemorySegment.copy(memory, first, grown, Listpack.first(inner), end - first);
+        Segments.copy(memory, first, grown, Listpack.first(inner), end - first);
         Listpack.writeEnd(grown, inner + bytes - 1);
         Listpack.endString(grown, at, inner + bytes);
         count++;

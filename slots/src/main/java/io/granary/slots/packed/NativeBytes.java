@@ -1,5 +1,6 @@
 package io.granary.slots.packed;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MappedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -10,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 
 /** A string in native memory that grows when data is appended. It can be cleared and filled again. Only one thread may use it. */
 public final class NativeBytes implements AutoCloseable {
-
     private static final int INITIAL_BYTES = 256;
     /** The most memory that is kept when a short string follows a long one. */
     private static final long KEPT_BYTES_MAX = 1 << 20;
@@ -100,7 +100,7 @@ public final class NativeBytes implements AutoCloseable {
 
     public void append(MemorySegment source, long offset, long count) {
         long behind = length;
-        MemorySegment.copy(source, offset, resize(behind + count), behind, count);
+        Segments.copy(source, offset, resize(behind + count), behind, count);
     }
 
     /** Receives the next bytes of a string. */
@@ -162,9 +162,9 @@ public final class NativeBytes implements AutoCloseable {
         Arena larger = newArena();
         MemorySegment moved = isMapped(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
         if (isMapped(bytes)) {
-            pass((from, at, count) -> MemorySegment.copy(from, at, moved, at, count));
+            pass((from, at, count) -> Segments.copy(from, at, moved, at, count));
         } else {
-            MemorySegment.copy(segment, 0, moved, 0, length);
+            Segments.copy(segment, 0, moved, 0, length);
         }
         close();
         arena = larger;

@@ -1,7 +1,9 @@
 package io.granary.slots.packed;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.resp.DoubleText;
 import java.lang.foreign.Arena;
@@ -18,7 +20,6 @@ import java.lang.foreign.ValueLayout;
  * </pre>
  */
 public final class PackedScore {
-
     /** Larger numbers are stored as text, even if they are integers. */
     private static final double INTEGER_MAX = 0x1p62;
 
@@ -46,19 +47,19 @@ public final class PackedScore {
         }
         long start = Listpack.stringOffset(memory, element);
         return expires(memory, element)
-                ? Double.longBitsToDouble(memory.get(LONG, start + SCORE))
+                ? Double.longBitsToDouble(getLong(memory, start + SCORE))
                 : DoubleParser.parse(memory, start, Listpack.stringLength(memory, element));
     }
 
     /** Whether the member of this score expires. */
     public static boolean expires(MemorySegment memory, long element) {
         return !Listpack.isInteger(memory, element) && Listpack.stringLength(memory, element) == EXPIRING_BYTES
-                && memory.get(BYTE, Listpack.stringOffset(memory, element)) == EXPIRES;
+                && getByte(memory, Listpack.stringOffset(memory, element)) == EXPIRES;
     }
 
     /** The expiry of the member as unix time in milliseconds, or -1. */
     public static long expiryMs(MemorySegment memory, long element) {
-        return expires(memory, element) ? memory.get(LONG, Listpack.stringOffset(memory, element) + EXPIRY) : -1;
+        return expires(memory, element) ? getLong(memory, Listpack.stringOffset(memory, element) + EXPIRY) : -1;
     }
 
     /** Writes the text of a score, which replaces the previous text. Returns this object. */
@@ -73,9 +74,9 @@ public final class PackedScore {
     /** Writes a score with the expiry of its member. Returns this object. */
     public PackedScore write(double score, long expiryMs) {
         allocate();
-        bytes.set(BYTE, 0, EXPIRES);
-        bytes.set(LONG, SCORE, Double.doubleToRawLongBits(score));
-        bytes.set(LONG, EXPIRY, expiryMs);
+        setByte(bytes, 0, EXPIRES);
+        setLong(bytes, SCORE, Double.doubleToRawLongBits(score));
+        setLong(bytes, EXPIRY, expiryMs);
         length = EXPIRING_BYTES;
         return this;
     }

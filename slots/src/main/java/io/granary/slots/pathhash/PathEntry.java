@@ -1,6 +1,6 @@
 package io.granary.slots.pathhash;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.memory.Layouts;
@@ -12,7 +12,6 @@ import java.lang.foreign.MemorySegment;
  * one entry after another.
  */
 final class PathEntry {
-
     private final NativeBytes unescaped = NativeBytes.lasting();
     private MemorySegment bytes = MemorySegment.NULL;
     private long start;
@@ -32,8 +31,8 @@ final class PathEntry {
 
     private long endOfPart(long from) {
         for (long at = from; at < end - 1; at++) {
-            if (bytes.get(BYTE, at) == 0) {
-                byte mark = bytes.get(BYTE, at + 1);
+            if (getByte(bytes, at) == 0) {
+                byte mark = getByte(bytes, at + 1);
                 if (mark != PathKey.ESCAPED) {
                     return mark == PathKey.END ? at : -1;
                 }
@@ -57,7 +56,7 @@ final class PathEntry {
         unescaped.clear();
         long copied = from;
         for (long at = from; at < to; at++) {
-            if (bytes.get(BYTE, at) == 0) {
+            if (getByte(bytes, at) == 0) {
                 unescaped.append(bytes, copied, at + 1 - copied);
                 at++;
                 copied = at + 1;

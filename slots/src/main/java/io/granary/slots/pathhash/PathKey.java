@@ -1,6 +1,6 @@
 package io.granary.slots.pathhash;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
 import io.granary.slots.memory.Layouts;
@@ -17,7 +17,6 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 final class PathKey {
-
     static final byte END = 1;
     static final byte ESCAPED = (byte) 0xFF;
 
@@ -72,7 +71,7 @@ final class PathKey {
     private void escaped(MemorySegment text, long offset, long length) {
         long from = 0;
         for (long i = 0; i < length; i++) {
-            if (text.get(BYTE, offset + i) == 0) {
+            if (getByte(text, offset + i) == 0) {
                 bytes.append(text, offset + from, i - from);
                 bytes.append(ZERO, 0, MARK_BYTES);
                 from = i + 1;

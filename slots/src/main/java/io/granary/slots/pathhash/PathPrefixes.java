@@ -1,6 +1,6 @@
 package io.granary.slots.pathhash;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Errors;
@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The command PHPREFIXES: it returns the paths that a path begins with, the longest one first. */
 final class PathPrefixes {
-
     private final SlotCall call;
     private final PathKey key;
     private long count = Long.MAX_VALUE;
@@ -93,7 +92,7 @@ final class PathPrefixes {
     private static long common(Request request, int offset, long length, NativeBytes path) {
         long most = Math.min(length, path.length());
         long common = 0;
-        while (common < most && request.bytes().get(BYTE, offset + common) == path.segment().get(BYTE, common)) {
+        while (common < most && getByte(request.bytes(), offset + common) == getByte(path.segment(), common)) {
             common++;
         }
         return common;

@@ -1,6 +1,6 @@
 package io.granary.slots.sortedset;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
@@ -88,7 +88,7 @@ sealed interface MemberRange {
 
         private static void check(Request request, int arg) {
             int length = request.length(arg);
-            int first = length == 0 ? 0 : request.bytes().get(BYTE, request.offset(arg));
+            int first = length == 0 ? 0 : getByte(request.bytes(), request.offset(arg));
             if (first != '(' && first != '[' && (length != 1 || first != '+' && first != '-')) {
                 throw REFUSAL;
             }

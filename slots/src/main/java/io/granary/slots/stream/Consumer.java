@@ -1,12 +1,12 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import java.lang.foreign.MemorySegment;
 
 /** A consumer of a group as a command reads and changes it. Times are unix time in milliseconds. */
 public final class Consumer {
-
     /** The active time of a consumer that has never received an entry. */
     public static final long NEVER = -1;
 
@@ -29,8 +29,8 @@ public final class Consumer {
         this.names = names;
         this.pending = pending;
         this.number = number;
-        this.seenMs = names.memory().get(LONG, facts);
-        this.activeMs = names.memory().get(LONG, facts + ACTIVE);
+        this.seenMs = getLong(names.memory(), facts);
+        this.activeMs = getLong(names.memory(), facts + ACTIVE);
     }
 
     /**
@@ -64,8 +64,8 @@ public final class Consumer {
         if (newSeenMs != seenMs || newActiveMs != activeMs) {
             long facts = names.factsToChange(number);
             MemorySegment memory = names.memory();
-            memory.set(LONG, facts, newSeenMs);
-            memory.set(LONG, facts + ACTIVE, newActiveMs);
+            setLong(memory, facts, newSeenMs);
+            setLong(memory, facts + ACTIVE, newActiveMs);
             seenMs = newSeenMs;
             activeMs = newActiveMs;
         }

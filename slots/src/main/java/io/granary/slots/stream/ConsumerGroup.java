@@ -1,6 +1,7 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer group, as a command reads and changes it: its position in the stream, and its consumers. */
 public final class ConsumerGroup {
-
     /** The number of entries read is unknown and cannot be derived. */
     public static final long UNKNOWN = -1;
 
@@ -36,9 +36,9 @@ public final class ConsumerGroup {
         this.pending = pending;
         this.number = number;
         MemorySegment memory = names.memory();
-        this.lastId = new StreamId(memory.get(LONG, facts), memory.get(LONG, facts + LAST_SEQUENCE));
-        this.entriesRead = memory.get(LONG, facts + ENTRIES_READ);
-        this.deliveredSinceMs = memory.get(LONG, facts + DELIVERED_SINCE);
+        this.lastId = new StreamId(getLong(memory, facts), getLong(memory, facts + LAST_SEQUENCE));
+        this.entriesRead = getLong(memory, facts + ENTRIES_READ);
+        this.deliveredSinceMs = getLong(memory, facts + DELIVERED_SINCE);
     }
 
     /** The number that identifies the group's pending entries. */
@@ -64,9 +64,9 @@ public final class ConsumerGroup {
     public void read(StreamId newLastId, long newEntriesRead) {
         long facts = names.factsToChange(number);
         MemorySegment memory = names.memory();
-        memory.set(LONG, facts, newLastId.ms());
-        memory.set(LONG, facts + LAST_SEQUENCE, newLastId.sequence());
-        memory.set(LONG, facts + ENTRIES_READ, newEntriesRead);
+        setLong(memory, facts, newLastId.ms());
+        setLong(memory, facts + LAST_SEQUENCE, newLastId.sequence());
+        setLong(memory, facts + ENTRIES_READ, newEntriesRead);
         lastId = newLastId;
         entriesRead = newEntriesRead;
     }
@@ -83,7 +83,7 @@ public final class ConsumerGroup {
 
     void deliveredSinceMs(long atMs) {
         if (atMs != deliveredSinceMs) {
-            names.memory().set(LONG, names.factsToChange(number) + DELIVERED_SINCE, atMs);
+            setLong(names.memory(), names.factsToChange(number) + DELIVERED_SINCE, atMs);
             deliveredSinceMs = atMs;
         }
     }

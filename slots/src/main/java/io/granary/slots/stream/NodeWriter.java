@@ -1,8 +1,10 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
 
 import io.granary.resp.Request;
+import io.granary.resp.Segments;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.tree.IdTree;
@@ -10,7 +12,6 @@ import java.lang.foreign.MemorySegment;
 
 /** Adds entries to the nodes of a stream and marks entries as deleted. {@link EntryCursor} describes a node. */
 final class NodeWriter {
-
     /** The number of elements of an entry in addition to its fields and values: the flags and the two parts of the ID. */
     private static final int ENTRY_ELEMENTS = 3;
 
@@ -91,7 +92,7 @@ final class NodeWriter {
         long at = tree.append(bytes + growth);
         if (growth > 0) {
             long behindCount = tree.first() + before;
-            MemorySegment.copy(memory, behindCount, memory, behindCount + growth, at - behindCount);
+            Segments.copy(memory, behindCount, memory, behindCount + growth, at - behindCount);
         }
         Listpack.write(entries + 1, memory, tree.first());
         writeEntry(ms, sequence, request, firstArg, nodeFields, at + growth);
@@ -177,7 +178,7 @@ final class NodeWriter {
     private void mark(long place) {
         long flags = tree.first() + place;
         // the flags are always encoded in a single byte
-        memory.set(BYTE, flags, (byte) (memory.get(BYTE, flags) | EntryCursor.DELETED));
+        setByte(memory, flags, (byte) (getByte(memory, flags) | EntryCursor.DELETED));
     }
 
     /** Removes entries from the beginning of the stream. */

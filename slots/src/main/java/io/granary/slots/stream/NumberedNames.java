@@ -1,7 +1,8 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
@@ -14,7 +15,6 @@ import java.util.List;
  * refer to it. The numbers are unique in a stream, and 0 is the stream itself. {@link ConsumerGroups} describes the format.
  */
 final class NumberedNames {
-
     static final int NONE = 0;
 
     /** The owner of the group names. */
@@ -83,9 +83,9 @@ final class NumberedNames {
         int number = freeNumber();
         long facts = tree.makeRoom(number, FACTS, 0, 0, factsBytes + length);
         for (int i = 0; i < factsBytes; i += Long.BYTES) {
-            memory.set(LONG, facts + i, 0);
+            setLong(memory, facts + i, 0);
         }
-        Layouts.copy(name, offset, memory, facts + factsBytes, length);
+        Segments.copy(name, offset, memory, facts + factsBytes, length);
         try {
             tree.makeRoom(owner, NAMES, tree.hash(name, offset, length), number & 0xFFFFFFFFL, 0);
         } catch (MemoryExhaustedException e) {

@@ -1,8 +1,11 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
@@ -20,7 +23,6 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 public final class PendingEntries {
-
     private static final int PENDING = 2;
 
     // Offsets in the data of an entry:
@@ -165,10 +167,10 @@ public final class PendingEntries {
         ms = tree.ms();
         sequence = tree.sequence();
         long at = tree.offset();
-        consumer = memory.get(INT, at);
-        deliveredMs = memory.get(LONG, at + DELIVERED);
+        consumer = getInt(memory, at);
+        deliveredMs = getLong(memory, at + DELIVERED);
         deliveries = tree.length() == SHORT_BYTES
-                ? memory.get(BYTE, at + DELIVERIES) & 0xFF : memory.get(LONG, at + DELIVERIES);
+                ? getByte(memory, at + DELIVERIES) & 0xFF : getLong(memory, at + DELIVERIES);
         return true;
     }
 
@@ -256,12 +258,12 @@ public final class PendingEntries {
     }
 
     private void write(long at, long withMs, long withSequence, int forConsumer, long atMs, long withDeliveries) {
-        memory.set(INT, at, forConsumer);
-        memory.set(LONG, at + DELIVERED, atMs);
+        setInt(memory, at, forConsumer);
+        setLong(memory, at + DELIVERED, atMs);
         if (bytesOf(withDeliveries) == SHORT_BYTES) {
-            memory.set(BYTE, at + DELIVERIES, (byte) withDeliveries);
+            setByte(memory, at + DELIVERIES, (byte) withDeliveries);
         } else {
-            memory.set(LONG, at + DELIVERIES, withDeliveries);
+            setLong(memory, at + DELIVERIES, withDeliveries);
         }
         ms = withMs;
         sequence = withSequence;

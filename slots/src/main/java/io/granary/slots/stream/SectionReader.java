@@ -1,5 +1,6 @@
 package io.granary.slots.stream;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.memory.Layouts;
@@ -12,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the {@link StreamSection}s in a listpack to a stream. It checks every byte of them. */
 final class SectionReader {
-
     private static final CommandException DAMAGED = Errors.err("Bad data format");
 
     private final StreamValue stream;
@@ -132,7 +132,7 @@ final class SectionReader {
         // A node is not stored if all its entries are deleted.
         if (entries > 0) {
             long length = Listpack.end(bytes, node) - first;
-            Layouts.copy(bytes, first, tree.memory(), tree.addLeaf(master.ms(), master.sequence(), length, entries), length);
+            Segments.copy(bytes, first, tree.memory(), tree.addLeaf(master.ms(), master.sequence(), length, entries), length);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
@@ -84,7 +85,7 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
     public static StreamId parseStrictly(MemorySegment bytes, long offset, int length, long missingSequence) {
         long end = offset + length;
         long dash = offset;
-        while (dash < end && bytes.get(BYTE, dash) != '-') {
+        while (dash < end && getByte(bytes, dash) != '-') {
             dash++;
         }
         if (length > ARGUMENT_BYTES_MAX) {
@@ -115,7 +116,7 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
         long value = 0;
         boolean plain = end - from <= SAFE_DIGITS;
         for (long at = from; plain && at < end; at++) {
-            int digit = bytes.get(BYTE, at) - '0';
+            int digit = getByte(bytes, at) - '0';
             plain = digit >= 0 && digit <= 9;
             value = value * 10 + digit;
         }
@@ -127,7 +128,7 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
     /** Writes an ID as text to the end of the first {@link #TEXT_BYTES_MAX} bytes. Returns where the text begins. */
     public static int write(long ms, long sequence, MemorySegment into) {
         int dash = writeBefore(TEXT_BYTES_MAX, sequence, into) - 1;
-        into.set(BYTE, dash, (byte) '-');
+        setByte(into, dash, (byte) '-');
         return writeBefore(dash, ms, into);
     }
 
@@ -137,11 +138,11 @@ public record StreamId(long ms, long sequence) implements Comparable<StreamId> {
         long rest = value;
         if (rest < 0) {
             rest = Long.divideUnsigned(value, 10);
-            into.set(BYTE, --at, (byte) ('0' + (value - rest * 10)));
+            setByte(into, --at, (byte) ('0' + (value - rest * 10)));
         }
         do {
             long quotient = rest / 10;
-            into.set(BYTE, --at, (byte) ('0' + (rest - quotient * 10)));
+            setByte(into, --at, (byte) ('0' + (rest - quotient * 10)));
             rest = quotient;
         } while (rest != 0);
         return at;

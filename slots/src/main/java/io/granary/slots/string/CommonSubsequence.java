@@ -1,8 +1,10 @@
 package io.granary.slots.string;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,13 +21,11 @@ import java.util.List;
  */
 final class CommonSubsequence {
 
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-
     /** A text in native memory. */
     record Text(MemorySegment memory, long offset, long length) {
 
         byte at(long i) {
-            return memory.get(BYTE, offset + i);
+            return getByte(memory, offset + i);
         }
     }
 
@@ -75,7 +75,7 @@ final class CommonSubsequence {
     }
 
     private void choose(long cell) {
-        choices.set(BYTE, cell >> 3, (byte) (choices.get(BYTE, cell >> 3) | 1 << (cell & 7)));
+        setByte(choices, cell >> 3, (byte) (getByte(choices, cell >> 3) | 1 << (cell & 7)));
     }
 
     /**
@@ -84,7 +84,7 @@ final class CommonSubsequence {
      */
     private boolean dropsFirst(long i, long j) {
         long cell = firstIsShorter ? (j - 1) * first.length() + i - 1 : (i - 1) * second.length() + j - 1;
-        return (choices.get(BYTE, cell >> 3) >> (cell & 7) & 1) != 0;
+        return (getByte(choices, cell >> 3) >> (cell & 7) & 1) != 0;
     }
 
     int length() {

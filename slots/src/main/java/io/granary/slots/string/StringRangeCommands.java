@@ -10,6 +10,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
+import io.granary.resp.Segments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
@@ -17,12 +18,10 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
 
 /** The commands that read and change parts of strings, and STRLEN. */
 public final class StringRangeCommands {
-
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.STRING,
         Command.of("APPEND", "key value", StringRangeCommands::append)
@@ -123,7 +122,7 @@ public final class StringRangeCommands {
         long written = keys.resize(record, call.hash(1), newLength, Encoding.RAW.code);
         keys.keep(written, offset, length);
         long place = keys.valueOffset(written) + offset;
-        MemorySegment.copy(call.request().bytes(), call.request().offset(valueArg), keys.memory(), place, length);
+        Segments.copy(call.request().bytes(), call.request().offset(valueArg), keys.memory(), place, length);
         return written;
     }
 

@@ -1,8 +1,8 @@
 package io.granary.slots.string;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
 
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
@@ -14,7 +14,6 @@ import java.util.HexFormat;
  * take one word of a stripe each, and are scrambled after every block of 16 stripes.
  */
 final class Xxh3 {
-
     private static final long PRIME32_1 = 0x9E3779B1L;
     private static final long PRIME32_2 = 0x85EBCA77L;
     private static final long PRIME32_3 = 0xC2B2AE3DL;
@@ -57,19 +56,19 @@ final class Xxh3 {
     }
 
     private static long secret(long at) {
-        return SECRET.get(LONG, at);
+        return getLong(SECRET, at);
     }
 
     /** The hash of up to 16 bytes. */
     private static long ofShort(MemorySegment bytes, long offset, int length) {
         if (length > 8) {
-            long low = bytes.get(LONG, offset) ^ secret(24) ^ secret(32);
-            long high = bytes.get(LONG, offset + length - 8) ^ secret(40) ^ secret(48);
+            long low = getLong(bytes, offset) ^ secret(24) ^ secret(32);
+            long high = getLong(bytes, offset + length - 8) ^ secret(40) ^ secret(48);
             return avalanche(length + Long.reverseBytes(low) + high + foldedProduct(low, high));
         }
         if (length >= 4) {
-            long first = bytes.get(INT, offset);
-            long last = Integer.toUnsignedLong(bytes.get(INT, offset + length - 4));
+            long first = getInt(bytes, offset);
+            long last = Integer.toUnsignedLong(getInt(bytes, offset + length - 4));
             long hash = last + (first << 32) ^ secret(8) ^ secret(16);
             hash ^= Long.rotateLeft(hash, 49) ^ Long.rotateLeft(hash, 24);
             hash *= PRIME_MX2;
@@ -79,11 +78,11 @@ final class Xxh3 {
         if (length == 0) {
             return avalanche64(secret(56) ^ secret(64));
         }
-        int first = bytes.get(BYTE, offset) & 0xFF;
-        int middle = bytes.get(BYTE, offset + (length >> 1)) & 0xFF;
-        int last = bytes.get(BYTE, offset + length - 1) & 0xFF;
+        int first = getByte(bytes, offset) & 0xFF;
+        int middle = getByte(bytes, offset + (length >> 1)) & 0xFF;
+        int last = getByte(bytes, offset + length - 1) & 0xFF;
         int combined = first << 16 | middle << 24 | last | length << 8;
-        return avalanche64(Integer.toUnsignedLong(combined ^ SECRET.get(INT, 0) ^ SECRET.get(INT, 4)));
+        return avalanche64(Integer.toUnsignedLong(combined ^ getInt(SECRET, 0) ^ getInt(SECRET, 4)));
     }
 
     /** The hash of 17 to 128 bytes, from pairs of words at both ends. */
@@ -130,7 +129,7 @@ final class Xxh3 {
 
     private static void accumulate(long[] sums, MemorySegment bytes, long offset, long secretOffset) {
         for (int i = 0; i < ACCUMULATORS; i++) {
-            long word = bytes.get(LONG, offset + (long) i * Long.BYTES);
+            long word = getLong(bytes, offset + (long) i * Long.BYTES);
             long keyed = word ^ secret(secretOffset + (long) i * Long.BYTES);
             sums[i ^ 1] += word;
             sums[i] += (keyed & 0xFFFF_FFFFL) * (keyed >>> 32);
@@ -145,8 +144,8 @@ final class Xxh3 {
     }
 
     private static long mixed(MemorySegment bytes, long offset, long secretOffset) {
-        return foldedProduct(bytes.get(LONG, offset) ^ secret(secretOffset),
-                bytes.get(LONG, offset + Long.BYTES) ^ secret(secretOffset + Long.BYTES));
+        return foldedProduct(getLong(bytes, offset) ^ secret(secretOffset),
+                getLong(bytes, offset + Long.BYTES) ^ secret(secretOffset + Long.BYTES));
     }
 
     /** The XOR of both halves of the 128-bit product. */

@@ -1,8 +1,9 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.memory.Reference;
@@ -28,7 +29,6 @@ import java.lang.foreign.MemorySegment;
  * element.
  */
 public abstract class BlockTree extends TreeNodes {
-
     static final int LEAF_HEADER_BYTES = 5;
 
     private static final int USED = 1;
@@ -69,11 +69,11 @@ public abstract class BlockTree extends TreeNodes {
     }
 
     static int used(MemorySegment memory, long leaf) {
-        return memory.get(INT, leaf + USED);
+        return getInt(memory, leaf + USED);
     }
 
     static void used(MemorySegment memory, long leaf, int bytes) {
-        memory.set(INT, leaf + USED, bytes);
+        setInt(memory, leaf + USED, bytes);
     }
 
     /** The end of the leaf's entries. */
@@ -105,14 +105,14 @@ public abstract class BlockTree extends TreeNodes {
         long target = isOwned(leaf) && fitsSameCell(used, newUsed) ? leaf : otherCell(newUsed, newUsed <= used);
         if (target == leaf) {
             if (removed != added) {
-                MemorySegment.copy(memory, from + removed, memory, from + added, behind + slackBytes);
+                Segments.copy(memory, from + removed, memory, from + added, behind + slackBytes);
                 used(memory, leaf, newUsed);
             }
             return from;
         }
         long before = from - leaf;
-        Layouts.copy(memory, leaf + LEAF_HEADER_BYTES, memory, target + LEAF_HEADER_BYTES, before - LEAF_HEADER_BYTES);
-        Layouts.copy(memory, from + removed, memory, target + before + added, behind + slackBytes);
+        Segments.copy(memory, leaf + LEAF_HEADER_BYTES, memory, target + LEAF_HEADER_BYTES, before - LEAF_HEADER_BYTES);
+        Segments.copy(memory, from + removed, memory, target + before + added, behind + slackBytes);
         replaceLeaf(target);
         return target + before;
     }
@@ -147,7 +147,7 @@ public abstract class BlockTree extends TreeNodes {
         long at = splice(from, 0, 0);
         int moved = (int) (leafEnd() - at);
         long right = allocateLeaf(LEAF_HEADER_BYTES + moved);
-        Layouts.copy(memory, at, memory, right + LEAF_HEADER_BYTES, (long) moved + slackBytes);
+        Segments.copy(memory, at, memory, right + LEAF_HEADER_BYTES, (long) moved + slackBytes);
         splice(at, moved, 0);
         return addLeaf(right, elements);
     }
@@ -188,7 +188,7 @@ public abstract class BlockTree extends TreeNodes {
         } else {
             long entry = addLeaf(copied, 0);
             long original = from.entry(from.height - 1);
-            Layouts.copy(memory, original + Node.KEY, memory, entry + Node.KEY, entryBytes - Node.KEY);
+            Segments.copy(memory, original + Node.KEY, memory, entry + Node.KEY, entryBytes - Node.KEY);
             stepRight();
         }
         addElements(from.leafElements());
@@ -197,7 +197,7 @@ public abstract class BlockTree extends TreeNodes {
     private long copyLeaf(long from) {
         int used = used(memory, from);
         long copied = allocateLeaf(used);
-        Layouts.copy(memory, from + LEAF_HEADER_BYTES, memory, copied + LEAF_HEADER_BYTES,
+        Segments.copy(memory, from + LEAF_HEADER_BYTES, memory, copied + LEAF_HEADER_BYTES,
                 (long) used + slackBytes - LEAF_HEADER_BYTES);
         CellList places = new CellList();
         kind.references.addTo(places, memory, copied);
@@ -220,7 +220,7 @@ public abstract class BlockTree extends TreeNodes {
     private long copyCell(long from) {
         long bytes = heap.capacity(from);
         long copied = allocate(bytes);
-        MemorySegment.copy(memory, from, memory, copied, bytes);
+        Segments.copy(memory, from, memory, copied, bytes);
         Cell.flags(memory, copied, Cell.flags(memory, from) & ~(Cell.MARK | Cell.LEFT) | head.mark());
         return copied;
     }
@@ -262,8 +262,8 @@ public abstract class BlockTree extends TreeNodes {
             // The entries are already removed, and this must not fail. The leaves stay small.
             return true;
         }
-        Layouts.copy(memory, leaf + LEAF_HEADER_BYTES, memory, joined + LEAF_HEADER_BYTES, used - LEAF_HEADER_BYTES);
-        Layouts.copy(memory, next + LEAF_HEADER_BYTES, memory, joined + used, (long) added + slackBytes);
+        Segments.copy(memory, leaf + LEAF_HEADER_BYTES, memory, joined + LEAF_HEADER_BYTES, used - LEAF_HEADER_BYTES);
+        Segments.copy(memory, next + LEAF_HEADER_BYTES, memory, joined + used, (long) added + slackBytes);
         replaceLeaf(joined);
         summarizeLeaf(entry, joined);
         removeJoinedLeaf();

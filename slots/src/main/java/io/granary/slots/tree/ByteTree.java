@@ -1,5 +1,6 @@
 package io.granary.slots.tree;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
@@ -12,7 +13,6 @@ import java.lang.foreign.MemorySegment;
  * <p>The bytes that a caller passes to a method must not lie in the same value.
  */
 public final class ByteTree extends BlockTree {
-
     /** The largest leaf. It fills its cell, so a value that was written at once wastes no memory. */
     private static final int LEAF_BYTES_MAX = 2048;
 
@@ -65,7 +65,7 @@ public final class ByteTree extends BlockTree {
         while (done < length) {
             long index = seek(position + done);
             long count = Math.min(length - done, leafElements() - index);
-            Layouts.copy(memory, addressOf(index), into, offset + done, count);
+            Segments.copy(memory, addressOf(index), into, offset + done, count);
             done += count;
         }
     }
@@ -111,7 +111,7 @@ public final class ByteTree extends BlockTree {
             stepRight();
             target = leaf + LEAF_HEADER_BYTES;
         }
-        Layouts.copy(from, offset, memory, target, count);
+        Segments.copy(from, offset, memory, target, count);
         addElements(count);
         return count;
     }
@@ -120,7 +120,7 @@ public final class ByteTree extends BlockTree {
         int count = (int) Math.min(length, LEAF_BYTES_MAX - LEAF_HEADER_BYTES);
         makeRoom();
         long made = allocateLeaf(LEAF_HEADER_BYTES + count);
-        Layouts.copy(from, offset, memory, made + LEAF_HEADER_BYTES, count);
+        Segments.copy(from, offset, memory, made + LEAF_HEADER_BYTES, count);
         addLeafBefore(made);
         addElements(count);
         return count;
@@ -157,7 +157,7 @@ public final class ByteTree extends BlockTree {
             long index = seek(position);
             long more = added - removed;
             if (index + removed <= leafElements() && removed < leafElements() && used(memory, leaf) + more <= LEAF_BYTES_MAX) {
-                Layouts.copy(from, offset, memory, splice(addressOf(index), (int) removed, (int) added), added);
+                Segments.copy(from, offset, memory, splice(addressOf(index), (int) removed, (int) added), added);
                 addElements(more);
                 if (more < 0) {
                     settle();
@@ -208,7 +208,7 @@ public final class ByteTree extends BlockTree {
         while (done < length) {
             long index = seek(position + done);
             long count = Math.min(length - done, leafElements() - index);
-            Layouts.copy(from, offset + done, memory, splice(addressOf(index), 0, 0), count);
+            Segments.copy(from, offset + done, memory, splice(addressOf(index), 0, 0), count);
             done += count;
         }
     }

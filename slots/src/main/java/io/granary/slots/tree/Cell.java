@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
 
 import java.lang.foreign.MemorySegment;
 
@@ -13,17 +14,16 @@ import java.lang.foreign.MemorySegment;
  * the cell.
  */
 final class Cell {
-
     static final int MARK = 1;
     static final int LEFT = 2;
 
     private Cell() {}
 
     static int flags(MemorySegment memory, long cell) {
-        return memory.get(BYTE, cell);
+        return getByte(memory, cell);
     }
 
     static void flags(MemorySegment memory, long cell, int flags) {
-        memory.set(BYTE, cell, (byte) flags);
+        setByte(memory, cell, (byte) flags);
     }
 }

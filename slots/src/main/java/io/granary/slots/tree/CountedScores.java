@@ -1,7 +1,9 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.NativeMemory;
 
@@ -14,7 +16,6 @@ import io.granary.slots.memory.NativeMemory;
  * one summary at each level.
  */
 abstract class CountedScores extends BlockTree {
-
     /** A full leaf fits into a cell of 1 KB. */
     private static final int LEAF_ENTRIES_MAX = 78;
 
@@ -32,21 +33,21 @@ abstract class CountedScores extends BlockTree {
     }
 
     private long different(long entry) {
-        return memory.get(INT, entry + DIFFERENT) & 0xFFFFFFFFL;
+        return getInt(memory, entry + DIFFERENT) & 0xFFFFFFFFL;
     }
 
     private double lowest(long entry) {
-        return Double.longBitsToDouble(memory.get(LONG, entry + LOWEST));
+        return Double.longBitsToDouble(getLong(memory, entry + LOWEST));
     }
 
     private double highest(long entry) {
-        return Double.longBitsToDouble(memory.get(LONG, entry + HIGHEST));
+        return Double.longBitsToDouble(getLong(memory, entry + HIGHEST));
     }
 
     private void write(long entry, long different, double lowest, double highest) {
-        memory.set(INT, entry + DIFFERENT, (int) different);
-        memory.set(LONG, entry + LOWEST, Double.doubleToRawLongBits(lowest));
-        memory.set(LONG, entry + HIGHEST, Double.doubleToRawLongBits(highest));
+        setInt(memory, entry + DIFFERENT, (int) different);
+        setLong(memory, entry + LOWEST, Double.doubleToRawLongBits(lowest));
+        setLong(memory, entry + HIGHEST, Double.doubleToRawLongBits(highest));
     }
 
     // -- counting
@@ -138,7 +139,7 @@ abstract class CountedScores extends BlockTree {
         }
         // From here on, the lowest and the highest scores stay. So the neighbours do not matter.
         for (; level >= 0 && more != 0; level--) {
-            memory.set(INT, entry(level) + DIFFERENT, (int) (different(entry(level)) + more));
+            setInt(memory, entry(level) + DIFFERENT, (int) (different(entry(level)) + more));
         }
     }
 

@@ -1,9 +1,11 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -17,7 +19,6 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 public final class CutNote {
-
     private static final int HEAD = 8;
     private static final int EXPIRY = 16;
     private static final int DATABASE = 24;
@@ -57,15 +58,15 @@ public final class CutNote {
 
     void write(long head, MemorySegment key, long keyOffset, int keyLength) {
         next(0);
-        memory.set(LONG, offset + HEAD, head);
-        memory.set(INT, offset + KEY_LENGTH, keyLength);
-        Layouts.copy(memory, head, memory, offset + COPY, ValueHead.BYTES);
-        Layouts.copy(key, keyOffset, memory, offset + KEY, keyLength);
+        setLong(memory, offset + HEAD, head);
+        setInt(memory, offset + KEY_LENGTH, keyLength);
+        Segments.copy(memory, head, memory, offset + COPY, ValueHead.BYTES);
+        Segments.copy(key, keyOffset, memory, offset + KEY, keyLength);
     }
 
     /** Copies the head of the tree below the value. */
     void writeBelow(long head) {
-        Layouts.copy(memory, head, memory, offset + COPY_BELOW, ValueHead.BYTES);
+        Segments.copy(memory, head, memory, offset + COPY_BELOW, ValueHead.BYTES);
     }
 
     ValueHead below() {
@@ -74,12 +75,12 @@ public final class CutNote {
 
     /** Writes the database and slot of the key, and the data of its record. */
     void write(int database, int slot, long expiryMs, int accessClock, int kind, long limit) {
-        memory.set(INT, offset + DATABASE, database);
-        memory.set(INT, offset + SLOT, slot);
-        memory.set(LONG, offset + EXPIRY, expiryMs);
-        memory.set(INT, offset + CLOCK, accessClock);
-        memory.set(INT, offset + KIND, kind);
-        memory.set(LONG, offset + LIMIT, limit);
+        setInt(memory, offset + DATABASE, database);
+        setInt(memory, offset + SLOT, slot);
+        setLong(memory, offset + EXPIRY, expiryMs);
+        setInt(memory, offset + CLOCK, accessClock);
+        setInt(memory, offset + KIND, kind);
+        setLong(memory, offset + LIMIT, limit);
     }
 
     long offset() {
@@ -87,16 +88,16 @@ public final class CutNote {
     }
 
     long next() {
-        return memory.get(LONG, offset);
+        return getLong(memory, offset);
     }
 
     void next(long note) {
-        memory.set(LONG, offset, note);
+        setLong(memory, offset, note);
     }
 
     /** The address of the value's own head, which writers change. */
     long headOffset() {
-        return memory.get(LONG, offset + HEAD);
+        return getLong(memory, offset + HEAD);
     }
 
     // -- data for the snapshot
@@ -111,40 +112,40 @@ public final class CutNote {
     }
 
     public int keyLength() {
-        return memory.get(INT, offset + KEY_LENGTH);
+        return getInt(memory, offset + KEY_LENGTH);
     }
 
     /** The number that the database had at the cut. */
     public int database() {
-        return memory.get(INT, offset + DATABASE);
+        return getInt(memory, offset + DATABASE);
     }
 
     public int slot() {
-        return memory.get(INT, offset + SLOT);
+        return getInt(memory, offset + SLOT);
     }
 
     /** Unix time in milliseconds, or -1. */
     public long expiryMs() {
-        return memory.get(LONG, offset + EXPIRY);
+        return getLong(memory, offset + EXPIRY);
     }
 
     public int accessClock() {
-        return memory.get(INT, offset + CLOCK);
+        return getInt(memory, offset + CLOCK);
     }
 
     /** Type and encoding as one number. */
     public int kind() {
-        return memory.get(INT, offset + KIND) & ~BLESSED;
+        return getInt(memory, offset + KIND) & ~BLESSED;
     }
 
     /** Whether no policy evicts the key. */
     public boolean isBlessed() {
-        return (memory.get(INT, offset + KIND) & BLESSED) != 0;
+        return (getInt(memory, offset + KIND) & BLESSED) != 0;
     }
 
     /** The number of the limit of the collection, or 0. */
     public long limit() {
-        return memory.get(LONG, offset + LIMIT);
+        return getLong(memory, offset + LIMIT);
     }
 
     /** The copy of the head from the moment of the cut. It contains the number of elements, of leaves and so on. */

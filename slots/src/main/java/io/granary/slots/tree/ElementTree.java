@@ -1,8 +1,8 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.memory.Reference;
@@ -21,7 +21,6 @@ import java.lang.foreign.MemorySegment;
  * <p>The bytes that a caller passes to a method must not lie in the same value.
  */
 public final class ElementTree extends BlockTree implements Elements {
-
     /** The number of children that every inner node has, except those at the end of the tree. */
     private static final int CHILDREN = TreeKind.ELEMENTS.childrenMax() - 1;
 
@@ -107,11 +106,11 @@ public final class ElementTree extends BlockTree implements Elements {
 
     /** Where the name of the element at an address begins. */
     public long nameOffset(long element) {
-        return element + memory.get(INT, element) + Integer.BYTES;
+        return element + getInt(memory, element) + Integer.BYTES;
     }
 
     public int nameLength(long element) {
-        return memory.get(INT, element + memory.get(INT, element));
+        return getInt(memory, element + getInt(memory, element));
     }
 
     // -- changes
@@ -126,7 +125,7 @@ public final class ElementTree extends BlockTree implements Elements {
             makeRoom();
         }
         long made = allocateLeaf(LEAF_HEADER_BYTES + length);
-        Layouts.copy(from, offset, memory, made + LEAF_HEADER_BYTES, length);
+        Segments.copy(from, offset, memory, made + LEAF_HEADER_BYTES, length);
         if (number == 0) {
             replaceLeaf(made);
         } else {
@@ -146,7 +145,7 @@ public final class ElementTree extends BlockTree implements Elements {
     }
 
     private boolean isNamed(int number) {
-        return memory.get(INT, element(number)) != 0;
+        return getInt(memory, element(number)) != 0;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
 
 import io.granary.slots.memory.NativeMemory;
 import java.util.function.LongConsumer;
@@ -11,7 +12,6 @@ import java.util.function.LongConsumer;
  * expired entry in a leaf corrects their times.
  */
 abstract class ExpiringTree extends HashedTree {
-
     /** The value in an inner node if nothing below it expires, as an unsigned number of seconds. */
     private static final long NEVER = 0xFFFFFFFFL;
 
@@ -26,11 +26,11 @@ abstract class ExpiringTree extends HashedTree {
     }
 
     private long earliest(long entry) {
-        return memory.get(INT, entry + EARLIEST) & 0xFFFFFFFFL;
+        return getInt(memory, entry + EARLIEST) & 0xFFFFFFFFL;
     }
 
     private void earliest(long entry, long seconds) {
-        memory.set(INT, entry + EARLIEST, (int) seconds);
+        setInt(memory, entry + EARLIEST, (int) seconds);
     }
 
     /** The earliest expiry in a leaf in milliseconds, or {@link Long#MAX_VALUE}. */

@@ -1,10 +1,12 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setShort;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
@@ -24,7 +26,6 @@ import java.lang.foreign.MemorySegment;
  * such a cell is the position of the field.
  */
 final class FieldLayout {
-
     // The forms of entries. The value of each constant is the number of bytes in the entry's header.
     static final int REFERENCE = 1;
     static final int MEMBER = 2;
@@ -52,7 +53,7 @@ final class FieldLayout {
 
     /** The header of an entry as one number: expiry flag, tag, length of the field, and length of the value or 0. */
     static int header(MemorySegment memory, long entry, int form) {
-        int word = memory.get(INT, entry);
+        int word = getInt(memory, entry);
         return form == FIELD ? word & 0xFFFFFF : form == MEMBER ? word & 0xFFFF : word & 0xFF | IN_CELL << 8;
     }
 
@@ -97,38 +98,38 @@ final class FieldLayout {
     }
 
     static void writeHeader(MemorySegment memory, long entry, int header, int form) {
-        memory.set(SHORT, entry, (short) header);
+        setShort(memory, entry, (short) header);
         if (form == FIELD) {
-            memory.set(BYTE, entry + MEMBER, (byte) (header >>> 16));
+            setByte(memory, entry + MEMBER, (byte) (header >>> 16));
         }
     }
 
     /** The expiry as unix time in milliseconds. The entry must have an expiry. */
     static long expiryMs(MemorySegment memory, long entry, int form) {
         long start = entry + form;
-        return memory.get(INT, start) & 0xFFFFFFFFL | (memory.get(SHORT, start + 4) & 0xFFFFL) << 32;
+        return getInt(memory, start) & 0xFFFFFFFFL | (getShort(memory, start + 4) & 0xFFFFL) << 32;
     }
 
     static void expiryMs(MemorySegment memory, long entry, int form, long expiryMs) {
         long start = entry + form;
-        memory.set(INT, start, (int) expiryMs);
-        memory.set(SHORT, start + 4, (short) (expiryMs >>> 32));
+        setInt(memory, start, (int) expiryMs);
+        setShort(memory, start + 4, (short) (expiryMs >>> 32));
     }
 
     // -- cells of long fields and values
 
     static int cellLength(MemorySegment memory, long cell) {
-        return memory.get(INT, cell + CELL_LENGTH);
+        return getInt(memory, cell + CELL_LENGTH);
     }
 
     static int cellPosition(MemorySegment memory, long cell) {
-        return memory.get(INT, cell + CELL_POSITION);
+        return getInt(memory, cell + CELL_POSITION);
     }
 
     static void writeCell(MemorySegment memory, long cell, int position, MemorySegment bytes, long offset, int length) {
-        memory.set(INT, cell + CELL_LENGTH, length);
-        memory.set(INT, cell + CELL_POSITION, position);
-        Layouts.copy(bytes, offset, memory, cell + CELL_HEADER_BYTES, length);
+        setInt(memory, cell + CELL_LENGTH, length);
+        setInt(memory, cell + CELL_POSITION, position);
+        Segments.copy(bytes, offset, memory, cell + CELL_HEADER_BYTES, length);
     }
 
     static void addMemberReferences(CellList places, MemorySegment memory, long leaf) {

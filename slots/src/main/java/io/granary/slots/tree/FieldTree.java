@@ -1,7 +1,8 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
@@ -19,7 +20,6 @@ import java.util.function.Consumer;
  * method must not lie in the same value.
  */
 public final class FieldTree extends ExpiringTree {
-
     private static final long LINE_BYTES = 64;
 
     private static final long MS_PER_SECOND = 1000;
@@ -86,9 +86,9 @@ public final class FieldTree extends ExpiringTree {
     private void touchLeaf() {
         MemorySegment m = memory;
         if (leaf < m.byteSize() - TOUCHED_BYTES) {
-            touched = m.get(INT, leaf) + m.get(INT, leaf + LINE_BYTES) + m.get(INT, leaf + 2 * LINE_BYTES)
-                    + m.get(INT, leaf + 3 * LINE_BYTES) + m.get(INT, leaf + 4 * LINE_BYTES)
-                    + m.get(INT, leaf + 5 * LINE_BYTES);
+            touched = getInt(m, leaf) + getInt(m, leaf + LINE_BYTES) + getInt(m, leaf + 2 * LINE_BYTES)
+                    + getInt(m, leaf + 3 * LINE_BYTES) + getInt(m, leaf + 4 * LINE_BYTES)
+                    + getInt(m, leaf + 5 * LINE_BYTES);
         }
     }
 
@@ -252,7 +252,7 @@ public final class FieldTree extends ExpiringTree {
         if (cell != 0) {
             Reference.write(memory, at, cell);
         } else {
-            Layouts.copy(bytes, offset, memory, at, length);
+            Segments.copy(bytes, offset, memory, at, length);
         }
     }
 

@@ -1,8 +1,9 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -13,7 +14,6 @@ import java.util.Arrays;
  * order. {@link FieldLayout} describes their format.
  */
 abstract class HashedTree extends BlockTree {
-
     /** One past the last position. */
     static final long END = 1L << Integer.SIZE;
 
@@ -79,7 +79,7 @@ abstract class HashedTree extends BlockTree {
     }
 
     private static long key(MemorySegment memory, long entry) {
-        return memory.get(INT, entry + Node.KEY) & 0xFFFFFFFFL;
+        return getInt(memory, entry + Node.KEY) & 0xFFFFFFFFL;
     }
 
     // -- split
@@ -109,7 +109,7 @@ abstract class HashedTree extends BlockTree {
         replaceLeaf(left);
         long separator = order[first] >>> POSITION_SHIFT;
         long entry = addLeaf(right, count - first);
-        memory.set(INT, entry + Node.KEY, (int) separator);
+        setInt(memory, entry + Node.KEY, (int) separator);
         summarizeLeaf(entry, right);
         summarizeLeaf(entry(height - 1), left);
         if (position >= separator) {
@@ -179,7 +179,7 @@ abstract class HashedTree extends BlockTree {
         for (int i = from; i < to; i++) {
             long entry = sorted(old, i);
             int bytes = FieldLayout.entryBytes(FieldLayout.header(memory, entry, form), form);
-            Layouts.copy(memory, entry, memory, end, bytes);
+            Segments.copy(memory, entry, memory, end, bytes);
             end += bytes;
         }
     }

@@ -1,9 +1,11 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
@@ -27,7 +29,6 @@ import java.lang.foreign.MemorySegment;
  * it.
  */
 public final class IdTree extends BlockTree {
-
     /** Where the mark and the elements begin, counted from the master ID. */
     private static final int MARK = 2 * Long.BYTES;
 
@@ -152,8 +153,8 @@ public final class IdTree extends BlockTree {
     }
 
     private int compare(long id, long ms, long sequence) {
-        int byTime = Long.compareUnsigned(memory.get(LONG, id), ms);
-        return byTime != 0 ? byTime : Long.compareUnsigned(memory.get(LONG, id + Long.BYTES), sequence);
+        int byTime = Long.compareUnsigned(getLong(memory, id), ms);
+        return byTime != 0 ? byTime : Long.compareUnsigned(getLong(memory, id + Long.BYTES), sequence);
     }
 
     /** Finds the first leaf. */
@@ -195,22 +196,22 @@ public final class IdTree extends BlockTree {
     }
 
     public long masterMs() {
-        return memory.get(LONG, leaf + LEAF_HEADER_BYTES);
+        return getLong(memory, leaf + LEAF_HEADER_BYTES);
     }
 
     public long masterSequence() {
-        return memory.get(LONG, leaf + LEAF_HEADER_BYTES + Long.BYTES);
+        return getLong(memory, leaf + LEAF_HEADER_BYTES + Long.BYTES);
     }
 
     /** The number that {@link #mark(int)} has stored last. */
     public int mark() {
-        return memory.get(INT, leaf + LEAF_HEADER_BYTES + MARK);
+        return getInt(memory, leaf + LEAF_HEADER_BYTES + MARK);
     }
 
     /** Stores a number beside the elements. Does nothing if the leaf belongs to a snapshot, so the caller must not rely on it. */
     public void mark(int number) {
         if (isOwned(leaf)) {
-            memory.set(INT, leaf + LEAF_HEADER_BYTES + MARK, number);
+            setInt(memory, leaf + LEAF_HEADER_BYTES + MARK, number);
         }
     }
 
@@ -256,7 +257,7 @@ public final class IdTree extends BlockTree {
         long made = isFirst ? allocateLeaf(used) : allocate(Math.max(used, used(memory, leaf)) + 1L);
         used(memory, made, used);
         writeId(made + LEAF_HEADER_BYTES, ms, sequence);
-        memory.set(INT, made + LEAF_HEADER_BYTES + MARK, 0);
+        setInt(memory, made + LEAF_HEADER_BYTES + MARK, 0);
         Listpack.writeEnd(memory, made + used);
         if (isFirst) {
             replaceLeaf(made);
@@ -277,7 +278,7 @@ public final class IdTree extends BlockTree {
         }
         try {
             long smaller = allocateLeaf(used);
-            Layouts.copy(memory, leaf + LEAF_HEADER_BYTES, memory, smaller + LEAF_HEADER_BYTES, used + 1L - LEAF_HEADER_BYTES);
+            Segments.copy(memory, leaf + LEAF_HEADER_BYTES, memory, smaller + LEAF_HEADER_BYTES, used + 1L - LEAF_HEADER_BYTES);
             replaceLeaf(smaller);
         } catch (MemoryExhaustedException _) {
             // There is no memory for a smaller cell, so the leaf keeps its own.
@@ -303,8 +304,8 @@ public final class IdTree extends BlockTree {
     }
 
     private void writeId(long at, long ms, long sequence) {
-        memory.set(LONG, at, ms);
-        memory.set(LONG, at + Long.BYTES, sequence);
+        setLong(memory, at, ms);
+        setLong(memory, at + Long.BYTES, sequence);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
@@ -17,7 +18,6 @@ import java.lang.foreign.MemorySegment;
  * must not lie in the same value.
  */
 public final class IndexTree extends BlockTree {
-
     private static final int LEAF_BYTES_MAX = 1024;
 
     /** The places of the two numbers in the head that belong to the caller. */
@@ -125,7 +125,7 @@ public final class IndexTree extends BlockTree {
             int high = Node.children(memory, leaf) - 1;
             while (low < high) {
                 int middle = low + high + 1 >>> 1;
-                if (Long.compareUnsigned(memory.get(LONG, entry(leaf, middle) + Node.KEY), index) <= 0) {
+                if (Long.compareUnsigned(getLong(memory, entry(leaf, middle) + Node.KEY), index) <= 0) {
                     low = middle;
                 } else {
                     high = middle - 1;
@@ -205,7 +205,7 @@ public final class IndexTree extends BlockTree {
         makeRoom();
         long made = allocateLeaf(LEAF_HEADER_BYTES + bytes);
         Listpack.writeEnd(memory, made + LEAF_HEADER_BYTES + bytes);
-        memory.set(LONG, addLeaf(made, 0) + Node.KEY, index);
+        setLong(memory, addLeaf(made, 0) + Node.KEY, index);
         stepRight();
         addElements(1);
         at = made + LEAF_HEADER_BYTES;
@@ -223,7 +223,7 @@ public final class IndexTree extends BlockTree {
             left++;
         }
         long first = Listpack.integer(memory, from);
-        memory.set(LONG, splitAt(from, elements - left) + Node.KEY, first);
+        setLong(memory, splitAt(from, elements - left) + Node.KEY, first);
     }
 
     /** Removes the index that was found last. No index is found afterwards. */

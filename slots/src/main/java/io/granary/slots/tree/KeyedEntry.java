@@ -1,9 +1,11 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setShort;
 
 import java.lang.foreign.MemorySegment;
 
@@ -20,7 +22,6 @@ import java.lang.foreign.MemorySegment;
  * <p>Reading a number also reads some bytes after it. So a leaf has {@link #SLACK_BYTES} spare bytes after its last entry.
  */
 final class KeyedEntry {
-
     static final int SLACK_BYTES = Long.BYTES;
 
     private static final int SIZES_BYTES = 2;
@@ -35,7 +36,7 @@ final class KeyedEntry {
     // -- lengths from the field {@code sizes}
 
     static int sizes(MemorySegment memory, long entry) {
-        return memory.get(SHORT, entry) & 0xFFFF;
+        return getShort(memory, entry) & 0xFFFF;
     }
 
     static int sizesOf(int first, int second, long ms, long sequence, int length) {
@@ -90,7 +91,7 @@ final class KeyedEntry {
     // -- numbers
 
     private static long number(MemorySegment memory, long at, int bytes) {
-        return bytes == 0 ? 0 : memory.get(LONG, at) & -1L >>> Long.SIZE - bytes * Byte.SIZE;
+        return bytes == 0 ? 0 : getLong(memory, at) & -1L >>> Long.SIZE - bytes * Byte.SIZE;
     }
 
     static int first(MemorySegment memory, long entry, int sizes) {
@@ -112,8 +113,8 @@ final class KeyedEntry {
     static int length(MemorySegment memory, long entry, int sizes) {
         return switch (sizes >>> LENGTH_SHIFT) {
             case 0 -> 0;
-            case 1 -> memory.get(BYTE, entry + lengthAt(sizes)) & 0xFF;
-            default -> memory.get(INT, entry + lengthAt(sizes));
+            case 1 -> getByte(memory, entry + lengthAt(sizes)) & 0xFF;
+            default -> getInt(memory, entry + lengthAt(sizes));
         };
     }
 
@@ -126,7 +127,7 @@ final class KeyedEntry {
     /** Writes an entry without its bytes, and leaves room for them. */
     static void write(
             MemorySegment memory, long entry, int sizes, int first, int second, long ms, long sequence, int length) {
-        memory.set(SHORT, entry, (short) sizes);
+        setShort(memory, entry, (short) sizes);
         long at = write(memory, entry + SIZES_BYTES, first, firstBytes(sizes));
         at = write(memory, at, second, secondBytes(sizes));
         at = write(memory, at, ms, msBytes(sizes));
@@ -136,7 +137,7 @@ final class KeyedEntry {
 
     private static long write(MemorySegment memory, long at, long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
-            memory.set(BYTE, at + i, (byte) (number >>> i * Byte.SIZE));
+            setByte(memory, at + i, (byte) (number >>> i * Byte.SIZE));
         }
         return at + bytes;
     }

@@ -1,9 +1,11 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
@@ -16,7 +18,6 @@ import java.util.function.Consumer;
  * caller passes to a method must not lie in the same value. {@link KeyedEntry} describes the format of an entry.
  */
 public final class KeyedTree extends BlockTree {
-
     private static final int LEAF_BYTES_MAX = 512;
 
     // The offsets of the key's parts in an entry of an inner node.
@@ -161,14 +162,14 @@ public final class KeyedTree extends BlockTree {
     }
 
     private int compareKey(long key, int first, int second, long ms, long sequence) {
-        int order = Integer.compareUnsigned(memory.get(INT, key), first);
+        int order = Integer.compareUnsigned(getInt(memory, key), first);
         if (order == 0) {
-            order = Integer.compareUnsigned(memory.get(INT, key + SECOND), second);
+            order = Integer.compareUnsigned(getInt(memory, key + SECOND), second);
         }
         if (order == 0) {
-            order = Long.compareUnsigned(memory.get(LONG, key + MS), ms);
+            order = Long.compareUnsigned(getLong(memory, key + MS), ms);
         }
-        return order != 0 ? order : Long.compareUnsigned(memory.get(LONG, key + SEQUENCE), sequence);
+        return order != 0 ? order : Long.compareUnsigned(getLong(memory, key + SEQUENCE), sequence);
     }
 
     /** Visits all entries of a leaf that a snapshot reads. The leaf may belong to another value than the selected one. */
@@ -216,7 +217,7 @@ public final class KeyedTree extends BlockTree {
     public boolean put(int first, int second, long ms, long sequence, MemorySegment bytes, long offset, int length) {
         long entries = isAbsent() ? 0 : size();
         long place = makeRoom(first, second, ms, sequence, length);
-        Layouts.copy(bytes, offset, memory, place, length);
+        Segments.copy(bytes, offset, memory, place, length);
         return size() > entries;
     }
 
@@ -275,10 +276,10 @@ public final class KeyedTree extends BlockTree {
         long entry = splitAt(from, elements - left);
         long moved = Node.child(memory, entry) + LEAF_HEADER_BYTES;
         int sizes = KeyedEntry.sizes(memory, moved);
-        memory.set(INT, entry + Node.KEY, KeyedEntry.first(memory, moved, sizes));
-        memory.set(INT, entry + Node.KEY + SECOND, KeyedEntry.second(memory, moved, sizes));
-        memory.set(LONG, entry + Node.KEY + MS, KeyedEntry.ms(memory, moved, sizes));
-        memory.set(LONG, entry + Node.KEY + SEQUENCE, KeyedEntry.sequence(memory, moved, sizes));
+        setInt(memory, entry + Node.KEY, KeyedEntry.first(memory, moved, sizes));
+        setInt(memory, entry + Node.KEY + SECOND, KeyedEntry.second(memory, moved, sizes));
+        setLong(memory, entry + Node.KEY + MS, KeyedEntry.ms(memory, moved, sizes));
+        setLong(memory, entry + Node.KEY + SEQUENCE, KeyedEntry.sequence(memory, moved, sizes));
         return true;
     }
 

@@ -1,9 +1,13 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
+import static io.granary.resp.Segments.setShort;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
@@ -18,7 +22,6 @@ import java.lang.foreign.MemorySegment;
  * never changes: a member with a new expiry gets a new cell.
  */
 final class MemberCell {
-
     private static final int LENGTH_SHIFT = 2;
     private static final int LONG_LENGTH = 0x3FFF;
     private static final int EXPIRES = 0x3FFE;
@@ -28,12 +31,12 @@ final class MemberCell {
     private MemberCell() {}
 
     private static int shortLength(MemorySegment memory, long cell) {
-        return (memory.get(SHORT, cell) & 0xFFFF) >>> LENGTH_SHIFT;
+        return (getShort(memory, cell) & 0xFFFF) >>> LENGTH_SHIFT;
     }
 
     static int length(MemorySegment memory, long cell) {
         int length = shortLength(memory, cell);
-        return length >= EXPIRES ? memory.get(INT, cell + MEMBER) : length;
+        return length >= EXPIRES ? getInt(memory, cell + MEMBER) : length;
     }
 
     /** Where the bytes of the member begin. */
@@ -44,15 +47,15 @@ final class MemberCell {
 
     /** The expiry as unix time in milliseconds, or {@link FieldEntry#NO_EXPIRY}. */
     static long expiryMs(MemorySegment memory, long cell) {
-        return shortLength(memory, cell) == EXPIRES ? memory.get(LONG, cell + MEMBER + Integer.BYTES) : FieldEntry.NO_EXPIRY;
+        return shortLength(memory, cell) == EXPIRES ? getLong(memory, cell + MEMBER + Integer.BYTES) : FieldEntry.NO_EXPIRY;
     }
 
     static double score(MemorySegment memory, long cell) {
-        return Double.longBitsToDouble(memory.get(LONG, cell + SCORE));
+        return Double.longBitsToDouble(getLong(memory, cell + SCORE));
     }
 
     static void score(MemorySegment memory, long cell, double score) {
-        memory.set(LONG, cell + SCORE, Double.doubleToRawLongBits(score));
+        setLong(memory, cell + SCORE, Double.doubleToRawLongBits(score));
     }
 
     /** The number of bytes that a member of this length takes in its cell. */
@@ -67,15 +70,15 @@ final class MemberCell {
         int flags = Cell.flags(memory, cell);
         boolean expires = expiryMs != FieldEntry.NO_EXPIRY;
         int stored = expires ? EXPIRES : length >= EXPIRES ? LONG_LENGTH : length;
-        memory.set(SHORT, cell, (short) (flags | stored << LENGTH_SHIFT));
+        setShort(memory, cell, (short) (flags | stored << LENGTH_SHIFT));
         score(memory, cell, score);
         if (stored >= EXPIRES) {
-            memory.set(INT, cell + MEMBER, length);
+            setInt(memory, cell + MEMBER, length);
         }
         if (expires) {
-            memory.set(LONG, cell + MEMBER + Integer.BYTES, expiryMs);
+            setLong(memory, cell + MEMBER + Integer.BYTES, expiryMs);
         }
-        Layouts.copy(bytes, offset, memory, offset(memory, cell), length);
+        Segments.copy(bytes, offset, memory, offset(memory, cell), length);
     }
 
     static boolean equal(MemorySegment memory, long cell, MemorySegment member, long offset, int length) {

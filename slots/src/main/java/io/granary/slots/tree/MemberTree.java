@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
 
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.memory.Reference;
@@ -11,7 +12,6 @@ import java.lang.foreign.MemorySegment;
  * {@link ScoreTree}. Snapshots do not read it.
  */
 final class MemberTree extends HashedTree {
-
     /** The most bytes of a leaf. Leaves are smaller than in other trees, because a search reads half of a leaf. */
     private static final int MEMBER_LEAF_BYTES_MAX = 384;
 
@@ -42,7 +42,7 @@ final class MemberTree extends HashedTree {
         int tag = (int) hashed & TAG_MASK;
         long end = leafEnd();
         for (long entry = leaf + LEAF_HEADER_BYTES; entry < end; entry += ENTRY_BYTES) {
-            if ((m.get(BYTE, entry) & TAG_MASK) == tag && MemberCell.equal(m, cellAt(entry), member, offset, length)) {
+            if ((getByte(m, entry) & TAG_MASK) == tag && MemberCell.equal(m, cellAt(entry), member, offset, length)) {
                 found = entry;
                 return cellAt(entry);
             }
@@ -56,7 +56,7 @@ final class MemberTree extends HashedTree {
             split(position(hashed));
         }
         long entry = splice(leafEnd(), 0, ENTRY_BYTES);
-        memory.set(BYTE, entry, (byte) (hashed & TAG_MASK));
+        setByte(memory, entry, (byte) (hashed & TAG_MASK));
         Reference.write(memory, entry + FieldLayout.REFERENCE, cell);
         addElements(1);
         found = entry;

@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.setInt;
 
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.NativeMemory;
@@ -13,7 +14,6 @@ import java.lang.foreign.MemorySegment;
  * <p>Inner nodes contain no names. A search compares with the name of the first element below a child instead.
  */
 public final class NameOrder extends BlockTree {
-
     private static final int NAMES_LEAF_BYTES_MAX = 512;
 
     private final ElementTree elements;
@@ -47,11 +47,11 @@ public final class NameOrder extends BlockTree {
     }
 
     private boolean isBelowEntry(long entry, MemorySegment name, long offset, int length) {
-        return entry < leafEnd() ? compare(memory.get(INT, entry), name, offset, length) > 0 : height == 0 || isLastLeaf();
+        return entry < leafEnd() ? compare(getInt(memory, entry), name, offset, length) > 0 : height == 0 || isLastLeaf();
     }
 
     private boolean isAboveEntry(long entry, MemorySegment name, long offset, int length) {
-        return entry >= leaf + LEAF_HEADER_BYTES ? compare(memory.get(INT, entry), name, offset, length) < 0 : height == 0 || isFirstLeaf();
+        return entry >= leaf + LEAF_HEADER_BYTES ? compare(getInt(memory, entry), name, offset, length) < 0 : height == 0 || isFirstLeaf();
     }
 
     /** Finds the first element whose name is not below the given one; returns false if there is none. */
@@ -74,7 +74,7 @@ public final class NameOrder extends BlockTree {
 
     /** The number of the element that was found last. */
     public int number() {
-        return memory.get(INT, at);
+        return getInt(memory, at);
     }
 
     private boolean isAtEntry() {
@@ -111,7 +111,7 @@ public final class NameOrder extends BlockTree {
         for (int i = 0; i < levels; i++) {
             cell = Node.child(memory, entry(cell, 0));
         }
-        return memory.get(INT, cell + LEAF_HEADER_BYTES);
+        return getInt(memory, cell + LEAF_HEADER_BYTES);
     }
 
     private boolean seekInLeaf(MemorySegment name, long offset, int length) {
@@ -120,7 +120,7 @@ public final class NameOrder extends BlockTree {
         int high = (int) (leafEnd() - start) / Integer.BYTES;
         while (low < high) {
             int middle = low + high >>> 1;
-            int order = compare(memory.get(INT, start + (long) middle * Integer.BYTES), name, offset, length);
+            int order = compare(getInt(memory, start + (long) middle * Integer.BYTES), name, offset, length);
             if (order == 0) {
                 at = start + (long) middle * Integer.BYTES;
                 return true;
@@ -154,7 +154,7 @@ public final class NameOrder extends BlockTree {
             split();
         }
         at = splice(at, 0, Integer.BYTES);
-        memory.set(INT, at, number);
+        setInt(memory, at, number);
         addElements(1);
     }
 
@@ -189,6 +189,6 @@ public final class NameOrder extends BlockTree {
     /** Gives an element, which is still in the tree above with its old number, another number. */
     void renumber(int before, int number) {
         seekNameOf(before);
-        memory.set(INT, splice(at, 0, 0), number);
+        setInt(memory, splice(at, 0, 0), number);
     }
 }

@@ -1,7 +1,9 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.SHORT;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getShort;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setShort;
 
 import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
@@ -19,7 +21,6 @@ import java.lang.foreign.MemorySegment;
  * The key of the first child equals the key of the node in its parent.
  */
 final class Node {
-
     static final int BYTES = 1024;
     static final int HEADER_BYTES = 8;
 
@@ -33,11 +34,11 @@ final class Node {
     private Node() {}
 
     static int children(MemorySegment memory, long node) {
-        return memory.get(SHORT, node + CHILDREN);
+        return getShort(memory, node + CHILDREN);
     }
 
     static void children(MemorySegment memory, long node, int children) {
-        memory.set(SHORT, node + CHILDREN, (short) children);
+        setShort(memory, node + CHILDREN, (short) children);
     }
 
     static long entry(long node, int index, int entryBytes) {
@@ -49,10 +50,10 @@ final class Node {
     }
 
     static long elements(MemorySegment memory, long entry) {
-        return memory.get(INT, entry + ELEMENTS) & 0xFFFFFFFFL;
+        return getInt(memory, entry + ELEMENTS) & 0xFFFFFFFFL;
     }
 
     static void elements(MemorySegment memory, long entry, long elements) {
-        memory.set(INT, entry + ELEMENTS, (int) elements);
+        setInt(memory, entry + ELEMENTS, (int) elements);
     }
 }

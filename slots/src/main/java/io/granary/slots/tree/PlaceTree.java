@@ -1,6 +1,6 @@
 package io.granary.slots.tree;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
@@ -19,7 +19,6 @@ import java.util.function.Consumer;
  * and the last leaf have a cell of the full size from the beginning, and keep it while they shrink.
  */
 public final class PlaceTree extends BlockTree {
-
     /**
      * The smallest limit for a negative {@code list-max-listpack-size}: -1 means 4 KB, and each lower value twice as much, up to
      * 64 KB for -5.
@@ -173,7 +172,7 @@ public final class PlaceTree extends BlockTree {
                 next = at;
             }
             seekGap(size(), next - first);
-            Layouts.copy(from, first, memory, makeGap(next - first), next - first);
+            Segments.copy(from, first, memory, makeGap(next - first), next - first);
             addElements(count);
             first = next;
         }
@@ -185,7 +184,7 @@ public final class PlaceTree extends BlockTree {
         long bytes = Listpack.end(from, listpack) - first;
         if (bytes > 0) {
             seekGap(0, bytes);
-            Layouts.copy(from, first, memory, makeGap(bytes), bytes);
+            Segments.copy(from, first, memory, makeGap(bytes), bytes);
             addElements(Listpack.count(from, listpack));
         }
     }

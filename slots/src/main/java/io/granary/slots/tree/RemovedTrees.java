@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.Heap;
 import java.lang.foreign.MemorySegment;
@@ -10,7 +11,6 @@ import java.lang.foreign.MemorySegment;
  * it is freed only after that. The heads of the values form a linked list.
  */
 public final class RemovedTrees {
-
     private final Heap heap;
     private final MemorySegment memory;
     private final TreeRemoval removal;
@@ -57,14 +57,14 @@ public final class RemovedTrees {
     }
 
     private void link(long removed) {
-        memory.set(LONG, head.at(removed).link(), first);
+        setLong(memory, head.at(removed).link(), first);
         first = removed;
     }
 
     private synchronized long take() {
         long taken = first;
         if (taken != 0) {
-            first = memory.get(LONG, head.at(taken).link());
+            first = getLong(memory, head.at(taken).link());
         }
         return taken;
     }

@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
@@ -10,7 +11,6 @@ import java.lang.foreign.MemorySegment;
  * valid until it moves to the next entry or the value changes. Members lie in {@link #memory}.
  */
 public final class ScoreEntry {
-
     /** The size of an entry in a leaf: the score, and the reference to the member's cell. */
     static final int BYTES = Double.BYTES + Reference.BYTES;
 
@@ -25,7 +25,7 @@ public final class ScoreEntry {
     }
 
     static double score(MemorySegment memory, long entry) {
-        return Double.longBitsToDouble(memory.get(LONG, entry));
+        return Double.longBitsToDouble(getLong(memory, entry));
     }
 
     static long cell(MemorySegment memory, long entry) {
@@ -37,7 +37,7 @@ public final class ScoreEntry {
     }
 
     static void write(MemorySegment memory, long entry, double score, long cell) {
-        memory.set(LONG, entry, Double.doubleToRawLongBits(score));
+        setLong(memory, entry, Double.doubleToRawLongBits(score));
         cell(memory, entry, cell);
     }
 

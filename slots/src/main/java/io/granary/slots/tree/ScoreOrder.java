@@ -1,8 +1,10 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
@@ -14,7 +16,6 @@ import java.lang.foreign.MemorySegment;
  * these children. It reads the first member of a child from the child's first leaf.
  */
 abstract class ScoreOrder extends CountedScores {
-
     private static final long LINE_BYTES = 64;
 
     /** The sum of bytes that were read only to bring them into the cache. It keeps the compiler from removing these reads. */
@@ -38,11 +39,11 @@ abstract class ScoreOrder extends CountedScores {
     }
 
     private double key(long node, int child) {
-        return Double.longBitsToDouble(memory.get(LONG, entry(node, child) + Node.KEY));
+        return Double.longBitsToDouble(getLong(memory, entry(node, child) + Node.KEY));
     }
 
     final void writeKey(long entry, double score) {
-        memory.set(LONG, entry + Node.KEY, Double.doubleToRawLongBits(score));
+        setLong(memory, entry + Node.KEY, Double.doubleToRawLongBits(score));
     }
 
     /** The number of children whose keys are below a score, or also equal to it if {@code orEqual}. */
@@ -113,7 +114,7 @@ abstract class ScoreOrder extends CountedScores {
     private void touchLeaf() {
         int sum = 0;
         for (long at = leaf + LINE_BYTES, end = leafEnd(); at < end; at += LINE_BYTES) {
-            sum += memory.get(BYTE, at);
+            sum += getByte(memory, at);
         }
         touched = sum;
     }
@@ -210,9 +211,9 @@ abstract class ScoreOrder extends CountedScores {
         int before = different(index);
         int gap = indexInLeaf(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
         if (gap > index + 1) {
-            MemorySegment.copy(memory, entryAt(index + 1), memory, entryAt(index), entryAt(gap) - entryAt(index + 1));
+            Segments.copy(memory, entryAt(index + 1), memory, entryAt(index), entryAt(gap) - entryAt(index + 1));
         } else if (gap < index) {
-            MemorySegment.copy(memory, entryAt(gap), memory, entryAt(gap + 1), entryAt(index) - entryAt(gap));
+            Segments.copy(memory, entryAt(gap), memory, entryAt(gap + 1), entryAt(index) - entryAt(gap));
         }
         index = gap > index ? gap - 1 : gap;
         ScoreEntry.write(memory, entryAt(index), score, cell);

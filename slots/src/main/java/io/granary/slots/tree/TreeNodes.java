@@ -1,15 +1,13 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
+import static io.granary.resp.Segments.setInt;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.memory.Reference;
-import java.lang.foreign.MemorySegment;
 
 /** The inner nodes of a tree. This class splits them when leaves are added, and joins them when leaves are removed. */
 abstract class TreeNodes extends TreePath {
-
     private final int childrenMax;
 
     TreeNodes(NativeMemory memory, TreeKind kind) {
@@ -45,7 +43,7 @@ abstract class TreeNodes extends TreePath {
             writeLowestKey(entry);
             summarizeLeaf(entry, leaf);
         } else {
-            Layouts.copy(memory, entry(nodes[0], 0) + Node.KEY, memory, entry + Node.KEY, kind.keyBytes);
+            Segments.copy(memory, entry(nodes[0], 0) + Node.KEY, memory, entry + Node.KEY, kind.keyBytes);
             summarize(entry, nodes[0]);
         }
         System.arraycopy(nodes, 0, nodes, 1, height);
@@ -64,14 +62,14 @@ abstract class TreeNodes extends TreePath {
         int kept = isAtEnd(level) ? children - 1 : isAtBeginning(level) ? 1 : children / 2;
         long right = allocate(Node.BYTES);
         Node.children(memory, right, children - kept);
-        Layouts.copy(memory, entry(node, kept), memory, entry(right, 0), (long) (children - kept) * entryBytes);
+        Segments.copy(memory, entry(node, kept), memory, entry(right, 0), (long) (children - kept) * entryBytes);
         Node.children(memory, node, kept);
         long moved = 0;
         for (int i = 0; i < children - kept; i++) {
             moved += Node.elements(memory, entry(right, i));
         }
         long entry = insert(level - 1, right, moved);
-        Layouts.copy(memory, entry(right, 0) + Node.KEY, memory, entry + Node.KEY, kind.keyBytes);
+        Segments.copy(memory, entry(right, 0) + Node.KEY, memory, entry + Node.KEY, kind.keyBytes);
         summarize(entry, right);
         summarize(entry(level - 1), node);
         if (taken[level] >= kept) {
@@ -117,7 +115,7 @@ abstract class TreeNodes extends TreePath {
         int children = children(level);
         long before = entry(level);
         long entry = before + entryBytes;
-        MemorySegment.copy(memory, entry, memory, entry + entryBytes, entry(node, children) - entry);
+        Segments.copy(memory, entry, memory, entry + entryBytes, entry(node, children) - entry);
         Node.children(memory, node, children + 1);
         Reference.write(memory, entry, cell);
         Node.elements(memory, entry, elements);
@@ -140,7 +138,7 @@ abstract class TreeNodes extends TreePath {
         long entry = entry(height - 1);
         int children = children(height - 1);
         long end = entry(nodes[height - 1], children);
-        MemorySegment.copy(memory, entry, memory, entry + entryBytes, end - entry);
+        Segments.copy(memory, entry, memory, entry + entryBytes, end - entry);
         Node.children(memory, nodes[height - 1], children + 1);
         Reference.write(memory, entry, added);
         Node.elements(memory, entry, 0);
@@ -211,9 +209,9 @@ abstract class TreeNodes extends TreePath {
         long entry = entry(node, index);
         long next = entry + entryBytes;
         if (index == 0) {
-            Layouts.copy(memory, entry + Node.KEY, memory, next + Node.KEY, kind.keyBytes);
+            Segments.copy(memory, entry + Node.KEY, memory, next + Node.KEY, kind.keyBytes);
         }
-        MemorySegment.copy(memory, next, memory, entry, (long) (children - index) * entryBytes);
+        Segments.copy(memory, next, memory, entry, (long) (children - index) * entryBytes);
         Node.children(memory, node, children);
     }
 
@@ -247,11 +245,11 @@ abstract class TreeNodes extends TreePath {
         long kept = nodes[level];
         long end = entry(kept, Node.children(memory, kept));
         if (kept == left) {
-            MemorySegment.copy(memory, entry(right, 0), memory, end, (long) rightChildren * entryBytes);
+            Segments.copy(memory, entry(right, 0), memory, end, (long) rightChildren * entryBytes);
         } else {
             long moved = entry(kept, leftChildren);
-            MemorySegment.copy(memory, entry(kept, 0), memory, moved, end - entry(kept, 0));
-            MemorySegment.copy(memory, entry(left, 0), memory, entry(kept, 0), moved - entry(kept, 0));
+            Segments.copy(memory, entry(kept, 0), memory, moved, end - entry(kept, 0));
+            Segments.copy(memory, entry(left, 0), memory, entry(kept, 0), moved - entry(kept, 0));
             Reference.write(memory, entry, kept);
         }
         Node.children(memory, kept, leftChildren + rightChildren);
@@ -278,7 +276,7 @@ abstract class TreeNodes extends TreePath {
     /** Writes a key below all others into the entry of a leaf that was the only node of the tree. */
     void writeLowestKey(long entry) {
         for (int i = 0; i < kind.keyBytes; i += Integer.BYTES) {
-            memory.set(INT, entry + Node.KEY + i, 0);
+            setInt(memory, entry + Node.KEY + i, 0);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.granary.slots.tree;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
@@ -15,7 +16,6 @@ import java.lang.foreign.MemorySegment;
  * old cells to the snapshot.
  */
 abstract class TreePath {
-
     /**
      * The most inner nodes of a path. They are enough for any number of leaves, because joined nodes are at least a third full on
      * average.
@@ -278,7 +278,7 @@ abstract class TreePath {
         long copy = allocate(Node.BYTES);
         int bytes = children(level) * entryBytes;
         Node.children(memory, copy, children(level));
-        MemorySegment.copy(memory, node + Node.HEADER_BYTES, memory, copy + Node.HEADER_BYTES, bytes);
+        Segments.copy(memory, node + Node.HEADER_BYTES, memory, copy + Node.HEADER_BYTES, bytes);
         Reference.write(memory, link(level), copy);
         nodes[level] = copy;
         release(node);

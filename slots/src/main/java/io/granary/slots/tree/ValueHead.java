@@ -1,8 +1,11 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.getInt;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setByte;
+import static io.granary.resp.Segments.setInt;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
@@ -17,7 +20,6 @@ import java.lang.foreign.MemorySegment;
  * </pre>
  */
 public final class ValueHead {
-
     public static final int BYTES = 64;
 
     /** No element has an expiry. */
@@ -81,79 +83,79 @@ public final class ValueHead {
 
     /** The number of inner nodes between the head and each leaf. */
     int height() {
-        return memory.get(BYTE, offset + HEIGHT);
+        return getByte(memory, offset + HEIGHT);
     }
 
     void height(int height) {
-        memory.set(BYTE, offset + HEIGHT, (byte) height);
+        setByte(memory, offset + HEIGHT, (byte) height);
     }
 
     /** The mark of the cells that writers may change. */
     int mark() {
-        return memory.get(BYTE, offset + STATE) & Cell.MARK;
+        return getByte(memory, offset + STATE) & Cell.MARK;
     }
 
     /** See {@link TreeKind#code}. */
     int kind() {
-        return memory.get(BYTE, offset + KIND);
+        return getByte(memory, offset + KIND);
     }
 
     void kind(int kind) {
-        memory.set(BYTE, offset + KIND, (byte) kind);
+        setByte(memory, offset + KIND, (byte) kind);
     }
 
     /** The memory group of the value's key; 0 if the value has no key yet, or if there are no groups. */
     public int group() {
-        return memory.get(BYTE, offset + GROUP);
+        return getByte(memory, offset + GROUP);
     }
 
     /** Sets the memory group. The caller counts {@link #bytes} for the new group instead of the old one. */
     public void group(int group) {
-        memory.set(BYTE, offset + GROUP, (byte) group);
+        setByte(memory, offset + GROUP, (byte) group);
     }
 
     /** The number of elements, including expired ones that were not removed yet. */
     public long elements() {
-        return memory.get(LONG, offset + ELEMENTS);
+        return getLong(memory, offset + ELEMENTS);
     }
 
     void elements(long elements) {
-        memory.set(LONG, offset + ELEMENTS, elements);
+        setLong(memory, offset + ELEMENTS, elements);
     }
 
     public int leaves() {
-        return memory.get(INT, offset + LEAVES);
+        return getInt(memory, offset + LEAVES);
     }
 
     void leaves(int leaves) {
-        memory.set(INT, offset + LEAVES, leaves);
+        setInt(memory, offset + LEAVES, leaves);
     }
 
     /** The number of elements that have an expiry of their own. */
     public long expiring() {
-        return memory.get(INT, offset + EXPIRING) & 0xFFFFFFFFL;
+        return getInt(memory, offset + EXPIRING) & 0xFFFFFFFFL;
     }
 
     void expiring(long expiring) {
-        memory.set(INT, offset + EXPIRING, (int) expiring);
+        setInt(memory, offset + EXPIRING, (int) expiring);
     }
 
     /** The exact number of bytes that the value takes, including the head. */
     public long bytes() {
-        return memory.get(LONG, offset + SIZE);
+        return getLong(memory, offset + SIZE);
     }
 
     void bytes(long bytes) {
-        memory.set(LONG, offset + SIZE, bytes);
+        setLong(memory, offset + SIZE, bytes);
     }
 
     /** No element expires before this unix time in milliseconds; {@link #NO_EXPIRY} if no element has an expiry. */
     public long earliestExpiryMs() {
-        return memory.get(LONG, offset + EARLIEST_EXPIRY);
+        return getLong(memory, offset + EARLIEST_EXPIRY);
     }
 
     void earliestExpiryMs(long expiryMs) {
-        memory.set(LONG, offset + EARLIEST_EXPIRY, expiryMs);
+        setLong(memory, offset + EARLIEST_EXPIRY, expiryMs);
     }
 
     /** The head of the tree below the value; 0 if there is none. */
@@ -175,11 +177,11 @@ public final class ValueHead {
      * whose elements have no expiry.
      */
     long number(int index) {
-        return memory.get(LONG, numberOffset(index));
+        return getLong(memory, numberOffset(index));
     }
 
     void number(int index, long value) {
-        memory.set(LONG, numberOffset(index), value);
+        setLong(memory, numberOffset(index), value);
     }
 
     /** Copies the data of another head of the same kind, except for data that the tree determines. */
@@ -221,10 +223,10 @@ public final class ValueHead {
     }
 
     private int state() {
-        return memory.get(BYTE, offset + STATE);
+        return getByte(memory, offset + STATE);
     }
 
     private void state(int state) {
-        memory.set(BYTE, offset + STATE, (byte) state);
+        setByte(memory, offset + STATE, (byte) state);
     }
 }
