@@ -108,7 +108,7 @@ final class Observability {
         CommandSections commands =
                 new CommandSections(() -> table, statistics, configuration.text("latency-tracking-info-percentiles"));
         return List.of(
-                new ServerSection(facts, configuration, base.clock(), ending::waitsForMs),
+                new ServerSection(facts, server, configuration, base.clock(), ending::waitsForMs),
                 new ClientsSection(
                         clients.registry(), base.condition(), configuration.number("maxclients"), clients.tracking(),
                         this::clusterLinks, keyspace.stats()),
@@ -122,7 +122,7 @@ final class Observability {
                         copies.replication()::streamErrors, services.replicaExpiries()::size,
                         clients.channels().of(server), clients.tracking(), base.faults(), scripts, storage.defrag()),
                 new ReplicationSection(
-                        copies.replication(), copies.replicas(), copies.failover(), configuration.number("repl-backlog-size")),
+                        copies.replication(), copies.replicas(), copies.failover(), configuration.number("repl-backlog-size"), server >= 0),
                 new CpuSection(),
                 SmallSections.modules(),
                 commands.calls(),

@@ -23,13 +23,16 @@ public final class ReplicationSection implements InfoSection {
     private final Replicas replicas;
     private final PlannedFailover failover;
     private final LongSetting backlogBytes;
+    private final boolean standalone;
 
+    /** @param standalone whether clients of a standalone port read the section. No replica serves them, so it names none */
     public ReplicationSection(
-            Replication replication, Replicas replicas, PlannedFailover failover, LongSetting backlogBytes) {
+            Replication replication, Replicas replicas, PlannedFailover failover, LongSetting backlogBytes, boolean standalone) {
         this.replication = replication;
         this.replicas = replicas;
         this.failover = failover;
         this.backlogBytes = backlogBytes;
+        this.standalone = standalone;
     }
 
     @Override
@@ -44,15 +47,17 @@ public final class ReplicationSection implements InfoSection {
         if (figures != null) {
             ofReplica(out, figures);
         }
-        out.field("connected_slaves", replicas.links().size());
+        out.field("connected_slaves", standalone ? 0 : replicas.links().size());
         if (replicas.goodMatters()) {
             out.field("min_slaves_good_slaves", replicas.good());
         }
         if (replicas.quorum().isActive()) {
             out.field("write_quorum_replicas", replicas.quorum().counted());
         }
-        replicas(out);
-        tooSlow(out);
+        if (!standalone) {
+            replicas(out);
+            tooSlow(out);
+        }
         history(out);
         out.field("repl_buffer_limit", replicas.outputLimit().hard())
                 .field("repl_throttled_ms", replicas.counts().throttledMs());

@@ -1,6 +1,7 @@
 package io.granary.node.info;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.config.StandalonePorts;
 import io.granary.node.system.Build;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Version;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 public final class ServerSection implements InfoSection {
 
     private final NodeFacts facts;
+    private final int server;
     private final Configuration configuration;
     private final Clock clock;
     private final LongSupplier shutdownMs;
@@ -21,10 +23,12 @@ public final class ServerSection implements InfoSection {
     /**
      * Creates the section.
      *
+     * @param server the standalone server that the section describes; -1 for the node
      * @param shutdownMs the remaining time in which a shutdown waits for replicas; negative without such a wait
      */
-    public ServerSection(NodeFacts facts, Configuration configuration, Clock clock, LongSupplier shutdownMs) {
+    public ServerSection(NodeFacts facts, int server, Configuration configuration, Clock clock, LongSupplier shutdownMs) {
         this.facts = facts;
+        this.server = server;
         this.configuration = configuration;
         this.clock = clock;
         this.shutdownMs = shutdownMs;
@@ -80,21 +84,26 @@ public final class ServerSection implements InfoSection {
     }
 
     private long clientPort() {
-        long port = configuration.number("port").value();
-        return port != 0 ? port : configuration.number("tls-port").value();
+        long port = port("port");
+        return port != 0 ? port : port("tls-port");
+    }
+
+    private long port(String directive) {
+        return server < 0 ? configuration.number(directive).value()
+                : StandalonePorts.of(configuration.text("standalone-" + directive), server);
     }
 
     /** {@code listener0:name=tcp,bind=*,port=6379}: each kind has its number. */
     private void listeners(InfoWriter out) {
         String addresses = configuration.text("bind").value().lines().flatMap(line -> Stream.of(line.split(" ")))
                 .map(address -> "bind=" + address + ",").collect(Collectors.joining());
-        long port = configuration.number("port").value();
-        long tlsPort = configuration.number("tls-port").value();
+        long port = port("port");
+        long tlsPort = port("tls-port");
         String unixSocket = configuration.text("unixsocket").value();
         if (port != 0) {
             out.field("listener0", "name=tcp," + addresses + "port=" + port);
         }
-        if (!unixSocket.isEmpty()) {
+        if (server < 0 && !unixSocket.isEmpty()) {
             out.field("listener1", "name=unix,bind=" + unixSocket);
         }
         if (tlsPort != 0) {

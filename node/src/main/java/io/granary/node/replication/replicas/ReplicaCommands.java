@@ -282,8 +282,9 @@ public final class ReplicaCommands {
             reply.integer(state.connected() ? replication.offset() : -1);
             return;
         }
-        List<ReplicaLink> online = replicas.links().stream()
-                .filter(ReplicaLink::isOnline).toList();
+        // no replica serves the clients of a standalone port
+        List<ReplicaLink> online = call.caller().standalone() ? List.of()
+                : replicas.links().stream().filter(ReplicaLink::isOnline).toList();
         reply.array(3);
         reply.bulk("master");
         reply.integer(replicas.history().offset());
