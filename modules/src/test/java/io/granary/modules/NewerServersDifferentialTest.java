@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +48,9 @@ class NewerServersDifferentialTest {
     private static final Predicate<String> COMPARABLE = Predicate.not(
             request -> Stream.of(" EXAT ", " WITHCOORD", " RE ", " IDLE ", " CLAIM ", " BY ").anyMatch(request::contains)
                     || request.matches("(hpexpireat \\S+|h[gs]etex .* PXAT) 9223372036854775807 .*"));
+
+    /** Requests that Redis 8 has corrected, and Valkey has not: a large ENTRIESREAD, a negative offset, and a deleted last entry. */
+    private static final Predicate<String> CORRECTED = Pattern.compile(" ENTRIESREAD |^z.* LIMIT -|^xread .* \\+").asPredicate();
 
     private static final Set<String> IN_ANY_ORDER = Set.of(
             "HGETALL", "HKEYS", "HSCAN", "HVALS", "KEYS", "SCAN", "SDIFF", "SINTER", "SMEMBERS", "SSCAN", "SUNION");
@@ -95,7 +99,6 @@ class NewerServersDifferentialTest {
                 : text;
     }
 
-    /** Redis and Granary limit the ENTRIESREAD of a group to the entries of the stream, and Valkey does not. */
     @ParameterizedTest
     @EnumSource
     void requestsForAllCommandsAreAnsweredAsByNewerServers(NewerServer program) {
@@ -104,7 +107,7 @@ class NewerServersDifferentialTest {
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other, SKIPPED);
             for (long seed : Seeds.of(60, 1000)) {
                 List<String> requests = Stream.concat(commands.requests(seed, REQUESTS).stream(), commands.questions().stream())
-                        .filter(COMPARABLE).filter(request -> program != NewerServer.VALKEY || !request.contains(" ENTRIESREAD ")).toList();
+                        .filter(COMPARABLE).filter(request -> program != NewerServer.VALKEY || !CORRECTED.test(request)).toList();
                 if (difference(requests, other, granary) != null) {
                     List<String> shrunk = Shrinking.of(requests, less -> difference(less, other, granary) != null);
                     fail("seed " + seed + ":\n> " + String.join("\n> ", shrunk) + "\n" + difference(shrunk, other, granary));

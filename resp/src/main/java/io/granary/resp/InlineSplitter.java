@@ -8,10 +8,10 @@ import java.lang.foreign.ValueLayout;
  * same size, because the line itself may have to be read again.
  *
  * <p>Blanks separate the arguments. In double quotes, {@code \n \r \t \b \a \xHH} have the same meaning as in C, and a
- * backslash before any other character is removed. In single quotes, {@code \'} is the only escape. A closing quote ends the
- * argument, so a blank must follow. An opening quote may be inside an argument. A zero byte ends the line.
+ * backslash before any other character is removed. In single quotes, {@code \'} is the only escape. An argument may consist
+ * of several parts with and without quotes. A zero byte ends the line.
  *
- * <p>Source: {@code sdssplitargs} of Redis.
+ * <p>Source: {@code sdssplitargs} of Valkey.
  */
 final class InlineSplitter {
 
@@ -60,13 +60,13 @@ final class InlineSplitter {
                 case 0, ' ', '\n', '\r', '\t' -> {
                     return true;
                 }
-                case '"' -> {
+                case '"', '\'' -> {
                     read++;
-                    return doubleQuoted() && closed();
-                }
-                case '\'' -> {
+                    boolean closed = b == '"' ? doubleQuoted() : singleQuoted();
                     read++;
-                    return singleQuoted() && closed();
+                    if (!closed || isSpace(peek(0))) {
+                        return closed;
+                    }
                 }
                 default -> take(b, 1);
             }
@@ -108,13 +108,6 @@ final class InlineSplitter {
                 take(b, 1);
             }
         }
-    }
-
-    /** Skips the closing quote. Returns false if the argument does not end there. */
-    private boolean closed() {
-        read++;
-        int next = peek(0);
-        return next == 0 || isSpace(next);
     }
 
     private void take(int b, int length) {

@@ -78,12 +78,17 @@ class InlineRequestTest {
     }
 
     @Test
+    void partsWithAndWithoutQuotesFormOneArgument() {
+        assertThat(Decoding.of("ECHO \"red\"dish'-'\"brown\" 'x'\r\n")).containsExactly("ECHO reddish-brown x");
+    }
+
+    @Test
     void outsideQuotesNothingIsEscaped() {
         assertThat(Decoding.of("ECHO a\\x41\\n\r\n")).containsExactly("ECHO a\\x41\\n");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ECHO \"foo\"bar\r\n", "ECHO \"foo\r\n", "ECHO 'foo\r\n", "ECHO 'foo'bar\r\n", "ECHO \"a\\\r\n",
+    @ValueSource(strings = {"ECHO \"foo\r\n", "ECHO 'foo\r\n", "ECHO \"a\\\r\n",
         "ECHO \"a\\\"\r\n", "ECHO \"a\0b\"\r\n", "\"\"\"\r\n"})
     void unbalancedQuotesAreRefused(String text) {
         assertThat(Decoding.of(text)).containsExactly("! Protocol error: unbalanced quotes in request");

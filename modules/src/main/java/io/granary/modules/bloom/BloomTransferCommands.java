@@ -15,6 +15,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
@@ -79,6 +80,9 @@ public final class BloomTransferCommands {
     }
 
     private static void info(SlotCall call) {
+        if (call.argc() > 3) {
+            throw Errors.wrongArity("bf.info");
+        }
         ChainHeader header = BloomValue.of(call, call.lookupRead(1)).header();
         if (call.argc() == 2) {
             call.reply().map(Fact.ALL.length);

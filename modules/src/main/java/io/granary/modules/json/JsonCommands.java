@@ -205,6 +205,10 @@ public final class JsonCommands {
     }
 
     private static void clear(SlotCall call) {
+        // earlier releases have ignored further paths, and have replicated them
+        if (call.argc() > 3 && !call.settings().streamed()) {
+            throw Errors.wrongArity("json.clear");
+        }
         long record = JsonValue.require(call, 1);
         JsonPath path = pathOrRoot(call);
         JsonValue.Selection selection = JsonValue.select(call, 1, record, path, true);

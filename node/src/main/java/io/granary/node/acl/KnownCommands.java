@@ -18,6 +18,7 @@ final class KnownCommands {
     /** The categories of the modules of Redis 8. */
     private static final Set<String> MODULE_CATEGORIES = Set.of(
             "@search", "@json", "@timeseries", "@bloom", "@cuckoo", "@cms", "@topk", "@tdigest", "@array", "@vectorset", "@ratelimit");
+    private static final Set<String> LOADING_MODULES = Set.of("module|load", "module|loadex", "module|unload");
 
     private final Supplier<? extends CommandTable<?>> table;
     private final boolean ofOtherVersions;
@@ -66,7 +67,8 @@ final class KnownCommands {
         if (lower.isEmpty() || lower.equals("@") || RuleText.hasBlanks(lower)) {
             return false;
         }
-        return ofOtherVersions || MODULE_CATEGORIES.contains(lower) || lower.indexOf('.') > 0 && lower.charAt(0) != '@';
+        return ofOtherVersions || MODULE_CATEGORIES.contains(lower) || LOADING_MODULES.contains(lower)
+                || lower.indexOf('.') > 0 && lower.charAt(0) != '@';
     }
 
     /** Whether a rule without its sign names a command or a category of this version. */

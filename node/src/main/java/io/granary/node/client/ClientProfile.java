@@ -40,6 +40,9 @@ public final class ClientProfile {
     private long lastActiveMs;
     private @Nullable Command<?> lastCommand;
     private long lastWriteOffset;
+    private long inputBytes;
+    private long outputBytes;
+    private long commands;
 
     /** {@code host}: where it connected from, null for a unix socket. */
     public ClientProfile(String address, String localAddress, @Nullable InetAddress host, int fd, long nowMs) {
@@ -254,6 +257,31 @@ public final class ClientProfile {
     /** Notes a call, null for that of an unknown command; on the path of every command, so a plain store. */
     public void called(@Nullable Command<?> command) {
         lastCommand = command;
+    }
+
+    /** Counts a command that has run, also one in a script or a transaction. */
+    public void countCommand() {
+        commands++;
+    }
+
+    long commands() {
+        return commands;
+    }
+
+    void countInput(long bytes) {
+        inputBytes += bytes;
+    }
+
+    long inputBytes() {
+        return inputBytes;
+    }
+
+    void countOutput(long bytes) {
+        outputBytes += bytes;
+    }
+
+    long outputBytes() {
+        return outputBytes;
     }
 
     /** Notes that the client has sent or received something. */

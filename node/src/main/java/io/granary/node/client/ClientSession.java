@@ -48,6 +48,7 @@ public final class ClientSession extends ClientState {
     private @Nullable SessionOutput output;
     private volatile boolean closing;
     private boolean closeAfterReply;
+    private boolean scriptsMayWrite = true;
     /** Whether requests run again that another node has answered. */
     private boolean repeats;
     private @Nullable Consumer<ClientSession> elsewhere;
@@ -161,6 +162,7 @@ public final class ClientSession extends ClientState {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf read = (ByteBuf) message;
         runner.statistics().inputBytes(read.readableBytes());
+        profile().countInput(read.readableBytes());
         if (follower() != null) {
             follower().heard();
         }
@@ -251,7 +253,7 @@ public final class ClientSession extends ClientState {
             if (dropsReplies()) {
                 replies.rewind(0);
             } else {
-                runner.statistics().outputBytes(size);
+                countSent(size);
                 output().send(replies);
                 summand.countOutput();
             }
@@ -298,7 +300,7 @@ public final class ClientSession extends ClientState {
 
     void send(WithheldReplies replies) {
         active();
-        runner.statistics().outputBytes(replies.bytes());
+        countSent(replies.bytes());
         output().send(replies);
         summand.countOutput();
     }
@@ -423,6 +425,15 @@ public final class ClientSession extends ClientState {
         pipeline.addLast(new RefusedRequest(error));
     }
 
+    /** Whether the latest request with scripts was admitted as a write. */
+    public boolean scriptsMayWrite() {
+        return scriptsMayWrite;
+    }
+
+    public void scriptsMayWrite(boolean allowed) {
+        scriptsMayWrite = allowed;
+    }
+
     public boolean closing() {
         return closing;
     }
@@ -476,6 +487,11 @@ public final class ClientSession extends ClientState {
 
     ClientSums.Summand summand() {
         return summand;
+    }
+
+    void countSent(long bytes) {
+        runner.statistics().outputBytes(bytes);
+        profile().countOutput(bytes);
     }
 
     LoopStatistics statistics() {

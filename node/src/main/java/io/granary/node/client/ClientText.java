@@ -3,7 +3,7 @@ package io.granary.node.client;
 import io.granary.slots.command.Command;
 import java.util.Locale;
 
-/** One client as a line of CLIENT LIST and CLIENT INFO, field by field as Redis 7.4 writes it. */
+/** One client as a line of CLIENT LIST and CLIENT INFO, field by field as Redis 7.4 writes it, and with the totals of Redis 8. */
 public final class ClientText {
 
     private ClientText() {}
@@ -47,6 +47,9 @@ public final class ClientText {
         line.append(" resp=").append(p.protocol());
         line.append(" lib-name=").append(p.libraryName());
         line.append(" lib-ver=").append(p.libraryVersion());
+        line.append(" tot-net-in=").append(p.inputBytes());
+        line.append(" tot-net-out=").append(p.outputBytes());
+        line.append(" tot-cmds=").append(p.commands());
         return line.toString();
     }
 

@@ -18,7 +18,7 @@ public enum ClientType {
             case "normal" -> NORMAL;
             case "slave", "replica" -> REPLICA;
             case "pubsub" -> PUBSUB;
-            case "master" -> MASTER;
+            case "master", "primary" -> MASTER;
             default -> null;
         };
     }

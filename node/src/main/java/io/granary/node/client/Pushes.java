@@ -74,7 +74,7 @@ public final class Pushes {
         if (session.closing()) {
             return false;
         }
-        session.statistics().outputBytes(message.readableBytes());
+        session.countSent(message.readableBytes());
         session.context().write(message.retainedDuplicate(), session.context().voidPromise());
         boolean first = !unflushed;
         unflushed = true;

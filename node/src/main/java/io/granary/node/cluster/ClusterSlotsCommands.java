@@ -72,7 +72,7 @@ public final class ClusterSlotsCommands {
                                 "Returns the key names in a hash slot.")
                         .flags(STALE, WHOLE_KEYSPACE)
                         .tips("nondeterministic_output"),
-                Command.of("CLUSTER KEYSLOT", "key:string", services.inCluster(this::keySlot))
+                Command.of("CLUSTER KEYSLOT", "key:string", this::keySlot)
                         .doc("3.0.0", "O(N) where N is the number of bytes in the key", "Returns the hash slot for a key.")
                         .flags(STALE),
                 setSlot.row());

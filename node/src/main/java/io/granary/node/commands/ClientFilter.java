@@ -8,10 +8,10 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -27,7 +27,10 @@ final class ClientFilter {
         boolean matches(ClientSession session, long nowMs);
     }
 
-    private final List<Condition> conditions = new ArrayList<>();
+    /** By the name of the option. A repeated option replaces the earlier one, but IDs add up. */
+    private final Map<String, Condition> conditions = new HashMap<>();
+    private final Set<Long> ids = new HashSet<>();
+    private final Set<Long> excludedIds = new HashSet<>();
     private boolean skipsCaller;
 
     private ClientFilter(boolean skipsCaller) {
@@ -37,7 +40,7 @@ final class ClientFilter {
     /** The old form of CLIENT KILL, with an address and nothing else. */
     static ClientFilter ofAddress(String address) {
         ClientFilter filter = new ClientFilter(false);
-        filter.addText(address, ClientProfile::address, false);
+        filter.conditions.put("ADDR", equal(address, ClientProfile::address));
         return filter;
     }
 
@@ -62,73 +65,68 @@ final class ClientFilter {
         String option = call.request().toText(arg).toUpperCase(Locale.ROOT);
         boolean negated = option.startsWith(NOT);
         int value = arg + 1;
-        switch (negated ? option.substring(NOT.length()) : option) {
-            case "ID" -> {
-                return readIds(call, value, negated);
+        switch (option) {
+            case "ID", "NOT-ID" -> {
+                return readIds(call, value, negated ? excludedIds : ids);
             }
-            case "TYPE" -> {
-                ClientType type = ClientCommands.clientType(call, value);
-                add((session, _) -> type == ClientType.of(session), negated);
+            case "MAXAGE" -> {
+                long seconds = positive(call, value, "maxage is not an integer or out of range", "maxage should be greater than 0");
+                conditions.put(option, (session, nowMs) -> (nowMs - session.profile().createdMs()) / 1000 >= seconds);
             }
-            case "USER" -> addText(knownUser(call, call.request().toText(value)), ClientProfile::user, negated);
-            case "ADDR" -> addText(call.request().toText(value), ClientProfile::address, negated);
-            case "LADDR" -> addText(call.request().toText(value), ClientProfile::localAddress, negated);
-            case "IP" -> addText(call.request().toText(value), ClientFilter::ip, negated);
-            case "NAME" -> addText(call.request().toText(value), ClientProfile::name, negated);
-            case "LIB-NAME" -> addText(call.request().toText(value), ClientProfile::libraryName, negated);
-            case "LIB-VER" -> addText(call.request().toText(value), ClientProfile::libraryVersion, negated);
-            case "FLAGS" -> {
-                String flags = flags(call, value);
-                add((session, _) -> flags.chars().allMatch(flag -> ClientText.flags(session).indexOf(flag) >= 0), negated);
+            case "IDLE" -> {
+                long seconds = positive(call, value, "idle is not an integer or out of range", "idle should be greater than 0");
+                conditions.put(option, (session, nowMs) -> (nowMs - session.profile().lastActiveMs()) / 1000 >= seconds);
             }
-            case "CAPA" -> {
-                String capabilities = call.request().toText(value);
-                if (!capabilities.equals("r")) {
-                    throw Errors.err("Unknown capa found in the provided filter: " + capabilities);
-                }
-                add((session, _) -> session.redirects(), negated);
+            case "SKIPME" -> skipsCaller = yesOrNo(call, value);
+            default -> {
+                Condition condition = negatable(call, negated ? option.substring(NOT.length()) : option, value);
+                conditions.put(option, (session, nowMs) -> condition.matches(session, nowMs) != negated);
             }
-            case "DB" -> {
-                long database = database(call, value);
-                add((session, _) -> session.profile().database() == database, negated);
-            }
-            default -> readAge(call, option, value);
         }
         return value + 1;
     }
 
-    /** Reads the options that have no opposite. */
-    private void readAge(NodeCall call, String option, int value) {
-        switch (option) {
-            case "MAXAGE" -> {
-                long seconds = positive(call, value, "maxage is not an integer or out of range", "maxage should be greater than 0");
-                add((session, nowMs) -> (nowMs - session.profile().createdMs()) / 1000 >= seconds, false);
+    /** Reads an option that also exists with NOT- before its name. */
+    private static Condition negatable(NodeCall call, String option, int value) {
+        String text = call.request().toText(value);
+        return switch (option) {
+            case "TYPE" -> {
+                ClientType type = ClientCommands.clientType(call, value);
+                yield (session, _) -> type == ClientType.of(session);
             }
-            case "IDLE" -> {
-                long seconds = positive(call, value, "idle is not an integer or out of range", "idle should be greater than 0");
-                add((session, nowMs) -> (nowMs - session.profile().lastActiveMs()) / 1000 >= seconds, false);
+            case "USER" -> equal(knownUser(call, text), ClientProfile::user);
+            case "ADDR" -> equal(text, ClientProfile::address);
+            case "LADDR" -> equal(text, ClientProfile::localAddress);
+            case "IP" -> equal(text, ClientFilter::ip);
+            case "NAME" -> equal(text, ClientProfile::name);
+            case "LIB-NAME" -> equal(text, ClientProfile::libraryName);
+            case "LIB-VER" -> equal(text, ClientProfile::libraryVersion);
+            case "FLAGS" -> {
+                requireLetters(text, FLAGS, "flags");
+                yield (session, _) -> text.chars().allMatch(flag -> ClientText.flags(session).indexOf(flag) >= 0);
             }
-            case "SKIPME" -> skipsCaller = yesOrNo(call, value);
+            case "CAPA" -> {
+                requireLetters(text, "r", "capa");
+                yield (session, _) -> text.isEmpty() || session.redirects();
+            }
+            case "DB" -> {
+                long database = database(call, value);
+                yield (session, _) -> session.profile().database() == database;
+            }
             default -> throw Errors.SYNTAX;
-        }
+        };
     }
 
-    private void add(Condition condition, boolean negated) {
-        conditions.add(negated ? (session, nowMs) -> !condition.matches(session, nowMs) : condition);
+    private static Condition equal(String expected, Function<ClientProfile, String> field) {
+        return (session, _) -> expected.equals(field.apply(session.profile()));
     }
 
-    private void addText(String expected, Function<ClientProfile, String> field, boolean negated) {
-        add((session, _) -> expected.equals(field.apply(session.profile())), negated);
-    }
-
-    private int readIds(NodeCall call, int first, boolean negated) {
-        Set<Long> ids = new HashSet<>();
+    private static int readIds(NodeCall call, int first, Set<Long> into) {
         int next = first;
         do {
-            ids.add(positive(call, next, "client-id should be greater than 0", "client-id should be greater than 0"));
+            into.add(positive(call, next, "client-id should be greater than 0", "client-id should be greater than 0"));
             next++;
         } while (next < call.argc() && Arguments.isInteger(call.request(), next));
-        add((session, _) -> ids.contains(session.id()), negated);
         return next;
     }
 
@@ -160,12 +158,10 @@ final class ClientFilter {
         return yes;
     }
 
-    private static String flags(NodeCall call, int argument) {
-        String flags = call.request().toText(argument);
-        if (flags.isEmpty() || flags.chars().anyMatch(flag -> FLAGS.indexOf(flag) < 0)) {
-            throw Errors.err("Unknown flags found in the provided filter: " + flags);
+    private static void requireLetters(String given, String known, String filter) {
+        if (given.chars().anyMatch(letter -> known.indexOf(letter) < 0)) {
+            throw Errors.err("Unknown " + filter + " found in the provided filter: " + given);
         }
-        return flags;
     }
 
     private static long database(NodeCall call, int argument) {
@@ -186,6 +182,7 @@ final class ClientFilter {
     }
 
     boolean matches(ClientSession session, ClientSession caller, long nowMs) {
-        return !(skipsCaller && session == caller) && conditions.stream().allMatch(each -> each.matches(session, nowMs));
+        return !(skipsCaller && session == caller) && (ids.isEmpty() || ids.contains(session.id())) && !excludedIds.contains(session.id())
+                && conditions.values().stream().allMatch(each -> each.matches(session, nowMs));
     }
 }

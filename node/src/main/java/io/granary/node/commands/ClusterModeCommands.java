@@ -36,12 +36,9 @@ public final class ClusterModeCommands {
         call.reply().ok();
     }
 
-    /** A client that a replica redirects can also read from the replica, outside of a cluster, too. */
+    /** As in Valkey, this needs no cluster. It has no effect at a standalone port, because no replica serves its clients. */
     private static void readOnly(NodeCall call, boolean on) {
-        if (!call.session().redirects()) {
-            requireCluster(call);
-        }
-        call.session().readOnly(on);
+        call.session().readOnly(on && !call.session().standalone());
         call.reply().ok();
     }
 

@@ -181,12 +181,14 @@ public final class DumpCommands {
     }
 
     private static void put(SlotCall call, long previous, RdbValue value, long expiryMs, RestoreOptions options) {
+        int formerType = call.formerType(call.store(), previous);
         long record = value.isInParts() ? putParts(call, value, expiryMs) : putWhole(call, value, expiryMs);
         if (previous != SlotStore.NONE) {
             call.store().announce(record);
         }
         call.store().accessClock(record, options.clock(call, record));
         call.changed(KEY, "restore");
+        call.replaced(call.store(), formerType, record);
         Request request = call.request();
         if (call.recording()) {
             if (DumpPayload.version(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD)) > REPLICAS_READ) {

@@ -5,7 +5,7 @@ import java.util.List;
 /** The syntax of {@code notify-keyspace-events}: a letter for each class of events. */
 public final class EventClasses implements ValueSyntax {
     /** The classes of keyspace events, in the order in which they are shown; {@code bit()} is their place in a set. */
-    private static final String SHOWN = "g$lshzxetdnKEmaSTIVp";
+    private static final String SHOWN = "g$lshzxetdnocKEmaSTIVp";
     /** The classes of Redis 7.4 that the letter A stands for: all that are about a key which exists. */
     private static final int ALL = (1 << SHOWN.indexOf('n')) - 1;
 
@@ -59,6 +59,6 @@ public final class EventClasses implements ValueSyntax {
 
     @Override
     public String shape() {
-        return "letters of KEg$lshzxetdamnSTIV, or A for g$lshzxetda";
+        return "letters of KEg$lshzxetdamnocSTIV, or A for g$lshzxetda";
     }
 }

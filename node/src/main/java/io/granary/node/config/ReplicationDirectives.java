@@ -26,7 +26,7 @@ final class ReplicationDirectives {
                     "Seconds that a primary waits for further replicas before a full sync.").effective(),
             number("repl-diskless-sync-max-replicas", 0, Integer.MAX_VALUE, 0,
                     "The number of waiting replicas at which a full sync starts at once; 0 for no number.").effective(),
-            choice("repl-diskless-load", "swapdb",
+            Directive.of("repl-diskless-load", new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled"), "swapdb",
                     "How a replica takes a full sync. `swapdb`: it loads in memory beside the old data, which it "
                             + "serves until the new are complete; needs the memory of both. `disabled`: it stores the "
                             + "snapshot in a file without a name in `dir`, serving the old data meanwhile, and reads it "
@@ -34,8 +34,7 @@ final class ReplicationDirectives {
                             + "`-LOADING`; needs the memory of one, and disk space. `on-empty-db`: as `disabled`, but a "
                             + "replica without keys loads at once, without a file. A snapshot that breaks off, is damaged "
                             + "or holds what this version does not have leaves the old data as they are, whatever is "
-                            + "chosen.",
-                    "disabled", "on-empty-db", "swapdb").effective().keptWhileLoading(),
+                            + "chosen. So Valkey's `flush-before-load` means `disabled`.").effective().keptWhileLoading(),
             number("repl-ping-replica-period", 1, Integer.MAX_VALUE, 10,
                     "Seconds between pings of a primary to its replicas.").alias("repl-ping-slave-period").effective(),
             number("repl-timeout", 1, Integer.MAX_VALUE, 60,

@@ -42,6 +42,7 @@ final class CallReports {
             waiting.accept(elapsedNanos);
         } else {
             statistics.called(index, elapsedNanos, services.tracksLatency());
+            caller.profile().countCommand();
         }
         if (errors > 0) {
             statistics.failed(index);

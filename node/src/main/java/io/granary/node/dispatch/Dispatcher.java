@@ -8,6 +8,7 @@ import io.granary.node.client.ReplyBatch;
 import io.granary.node.client.RequestRunner;
 import io.granary.node.client.UnfinishedRequest;
 import io.granary.node.client.WriteLease;
+import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.metrics.SlotCounts;
 import io.granary.node.routing.Router;
@@ -260,6 +261,14 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     public void refuse(ClientSession session, Unit unit, CommandException reason) {
         refusals.reject(session, unit, reason, false);
         time.lap();
+    }
+
+    /** Lets scripts that declare {@code no-writes} pass CLIENT PAUSE WRITE. At other times, the lookup of their flags is saved. */
+    void exemptReadingScripts(Unit unit) {
+        if (scripts != null && unit.has(CommandFlag.RUNS_SCRIPT) && services.condition().paused()
+                && services.condition().delays().paused(PausePurpose.OPERATOR)) {
+            unit.applyScriptFlags(scripts, services.table());
+        }
     }
 
     /** Runs an admitted unit. */

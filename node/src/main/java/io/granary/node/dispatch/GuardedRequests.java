@@ -46,6 +46,7 @@ final class GuardedRequests {
                 refusals.cutOff(session);
                 return true;
             }
+            dispatcher.exemptReadingScripts(unit);
         }
         long mark = replies.mark();
         boolean replying = session.replyMode() == ReplyMode.ON;

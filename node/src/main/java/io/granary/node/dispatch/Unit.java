@@ -5,6 +5,7 @@ import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Set;
@@ -79,6 +80,22 @@ public final class Unit {
         queueOnlyReads = (queued.commonFlags() & CommandFlag.READONLY.bit()) != 0;
     }
 
+    /** Gives the unit the flags of EVAL_RO if all its commands that could write are scripts with the flag {@code no-writes}. */
+    void applyScriptFlags(SuspendableScripts scripts, CommandTable<NodeCall> table) {
+        boolean[] writes = {queue == null && !scripts.declaresNoWrites(command(), request)};
+        if (queue != null) {
+            queue.forEach(table, new Request(), (queued, arguments) ->
+                    writes[0] |= (queued.flagBits() & Admission.WRITES) != 0 && !scripts.declaresNoWrites(queued, arguments));
+        }
+        if (!writes[0]) {
+            flags = flags & ~Admission.WRITES | CommandFlag.READONLY.bit();
+        }
+    }
+
+    public boolean mayWrite() {
+        return (flags & Admission.WRITES) != 0;
+    }
+
     /** Notes that the unit is answered although it has not run: it is refused, redirected or queued. */
     void skip() {
         skipped = true;
@@ -90,7 +107,7 @@ public final class Unit {
 
     /** Whether the unit has no effect, so that a client may send it again. Reading from a cursor of a search advances the cursor. */
     public boolean isRepeatable() {
-        if ((flags & Admission.WRITES) != 0) {
+        if (mayWrite()) {
             return false;
         }
         if (queue != null) {

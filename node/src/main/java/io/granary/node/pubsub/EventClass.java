@@ -29,6 +29,8 @@ final class EventClass {
         add('e', "evicted");
         add('m', "keymiss");
         add('n', "new");
+        add('o', "overwritten");
+        add('c', "type_changed");
     }
 
     private EventClass() {}

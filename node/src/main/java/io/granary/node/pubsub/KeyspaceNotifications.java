@@ -85,6 +85,14 @@ public final class KeyspaceNotifications implements KeyEventListener {
         }
     }
 
+    @Override
+    public void replaced(SlotStore store, MemorySegment key, long offset, int length, boolean typeChanged) {
+        happened(store, key, offset, length, "overwritten");
+        if (typeChanged) {
+            happened(store, key, offset, length, "type_changed");
+        }
+    }
+
     /** @param length of the key. A longer one could fill the heap */
     private boolean publishes(int wanted, String event, int length) {
         return length <= Request.COPY_BYTES_MAX && (wanted & EventClass.bit(event)) != 0 && !(forwarding.isOn() && replica.getAsBoolean());

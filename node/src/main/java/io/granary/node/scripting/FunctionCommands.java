@@ -10,6 +10,7 @@ import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 import static io.granary.slots.command.CommandFlag.WRITE;
 
 import io.granary.lua.LuaString;
+import io.granary.node.client.ClientSession;
 import io.granary.node.condition.BusyScript;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.dispatch.NodeCall;
@@ -169,8 +170,10 @@ public final class FunctionCommands {
         if (function == null) {
             throw Errors.err("Function not found");
         }
+        // another client may have replaced the function since the request was admitted
+        boolean onlyReads = readOnly || call.caller() instanceof ClientSession client && !client.scriptsMayWrite();
         runners.computeIfAbsent(contexts.of(call), context -> new FunctionRunner(context, functions))
-                .run(call, function, ScriptCommands.FIRST_KEY, keys(call), readOnly);
+                .run(call, function, ScriptCommands.FIRST_KEY, keys(call), onlyReads);
     }
 
     private static int keys(NodeCall call) {

@@ -56,7 +56,7 @@ final class FunctionEngine {
         for (String name : ONLY_FOR_SCRIPTS) {
             table.set(name, null);
         }
-        globals.set("redis", table);
+        RedisTable.publish(globals, table);
         ProtectedGlobals.protect(globals);
         globalsOfLoading = globalsOfLoading(redis);
         switchTo(globals);
@@ -73,7 +73,7 @@ final class FunctionEngine {
         RedisTable.addVersion(table);
         ProtectedGlobals.protect(table);
         LuaTable all = new LuaTable();
-        all.set("redis", table);
+        RedisTable.publish(all, table);
         ProtectedGlobals.protect(all);
         return all;
     }

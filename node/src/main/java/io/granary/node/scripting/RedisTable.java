@@ -32,6 +32,8 @@ final class RedisTable {
 
     private static final int FIRST_BYTES = 4096;
     private static final int KEPT_BYTES_MAX = 1 << 20;
+    /** The version of Valkey whose scripts run here. */
+    private static final String VALKEY_VERSION = "9.1.0";
     private static final String ERR = "err";
 
     /** Marks an error that the statistics have already counted. In Redis, scripts can see this field, too. */
@@ -94,6 +96,12 @@ final class RedisTable {
         return table;
     }
 
+    /** Makes a table a global, with the names of Redis and of Valkey. */
+    static void publish(LuaTable globals, LuaTable table) {
+        globals.set("redis", table);
+        globals.set("server", table);
+    }
+
     /** Adds the function {@code log} and its levels. */
     void addLog(LuaTable table) {
         table.set("log", new JavaFunction(this::log));
@@ -105,12 +113,15 @@ final class RedisTable {
 
     static void addVersion(LuaTable table) {
         table.set("REDIS_VERSION", LuaString.of(Version.REDIS));
-        table.set("REDIS_VERSION_NUM", versionNumber());
+        table.set("REDIS_VERSION_NUM", versionNumber(Version.REDIS));
+        table.set("SERVER_NAME", LuaString.of("valkey"));
+        table.set("VALKEY_VERSION", LuaString.of(VALKEY_VERSION));
+        table.set("VALKEY_VERSION_NUM", versionNumber(VALKEY_VERSION));
     }
 
-    private static double versionNumber() {
+    private static double versionNumber(String version) {
         int number = 0;
-        for (String part : Version.REDIS.split("\\.")) {
+        for (String part : version.split("\\.")) {
             number = number << 8 | Integer.parseInt(part);
         }
         return number;

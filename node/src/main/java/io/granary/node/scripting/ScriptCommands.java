@@ -100,7 +100,7 @@ public final class ScriptCommands {
                         + "SHA1.", this::evalshaRo, true),
                 Command.<NodeCall>container("SCRIPT").doc("2.6.0", "Depends on subcommand.", "A container for Lua scripts "
                         + "management commands."),
-                Command.of("SCRIPT DEBUG", "<YES | SYNC | NO>", ScriptCommands::debug)
+                Command.of("SCRIPT DEBUG", "<YES | SYNC | NO> [engine:string]", ScriptCommands::debug)
                         .doc("3.2.0", "O(1)", "Sets the debug mode of server-side Lua scripts.")
                         .flags(NOSCRIPT),
                 Command.of("SCRIPT EXISTS", "sha1 [sha1 ...]", this::exists)
@@ -263,6 +263,12 @@ public final class ScriptCommands {
     }
 
     private static void debug(NodeCall call) {
+        if (call.argc() > 4) {
+            throw Errors.subcommandSyntax(call.request());
+        }
+        if (call.argc() == 4 && !call.is(3, "LUA")) {
+            throw Errors.err("No scripting engine found with name '" + Errors.text(call.request(), 3) + "' to enable debug");
+        }
         if (!call.is(2, "NO")) {
             throw Errors.err("Granary has no debugger for scripts");
         }

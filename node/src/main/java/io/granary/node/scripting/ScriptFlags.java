@@ -28,7 +28,7 @@ public record ScriptFlags(
             return COMPATIBLE;
         }
         String[] words = firstLine.split(" +");
-        if (!words[0].equals(ENGINE)) {
+        if (!words[0].equalsIgnoreCase(ENGINE)) {
             throw Errors.err("Unexpected engine in script shebang: " + words[0]);
         }
         List<String> flags = List.of();

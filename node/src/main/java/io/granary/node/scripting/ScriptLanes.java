@@ -6,6 +6,7 @@ import io.granary.node.client.LoopBuffers;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.dispatch.Unit;
+import io.granary.node.scripting.FunctionLibraries.LoadedFunction;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -20,23 +21,28 @@ final class ScriptLanes implements SuspendableScripts {
 
     /** With this many suspended scripts, the event loop refuses further scripts. Each lane has its own interpreter. */
     private static final int LANES_MAX = 16;
+    /** Enough for a first line with all flags. */
+    private static final int FLAGS_BYTES = 1024;
 
     private final ScriptContexts contexts;
     private final ScriptCommands scripts;
+    private final Functions functions;
     private final Request queued = new Request();
     private final Dispatcher main;
     private final LoopBuffers buffers;
     private final List<ScriptLane> lanes = new ArrayList<>(1);
 
-    ScriptLanes(ScriptContexts contexts, ScriptCommands scripts, Dispatcher main, LoopBuffers buffers) {
+    ScriptLanes(ScriptContexts contexts, ScriptCommands scripts, Functions functions, Dispatcher main, LoopBuffers buffers) {
         this.contexts = contexts;
         this.scripts = scripts;
+        this.functions = functions;
         this.main = main;
         this.buffers = buffers;
     }
 
     @Override
     public boolean run(ClientSession session, Unit unit) {
+        session.scriptsMayWrite(unit.mayWrite());
         return session.transaction().open() && needsPermit(session) ? runWithPermit(session, unit) : start(session, unit);
     }
 
@@ -99,6 +105,30 @@ final class ScriptLanes implements SuspendableScripts {
             lanes.add(new ScriptLane(contexts, main, new LoopBuffers(buffers.allocator())));
         }
         return lanes.getLast();
+    }
+
+    @Override
+    public boolean declaresNoWrites(Command<?> command, Request request) {
+        try {
+            return command.accepts(request.count()) && switch (command.fullName()) {
+                case "eval" -> {
+                    String start = request.toText(1, FLAGS_BYTES);
+                    yield ScriptFlags.of(start.substring(0, Math.max(0, start.indexOf('\n')))).noWrites();
+                }
+                case "evalsha" -> {
+                    Script script = scripts.find(command, request);
+                    yield script != null && script.flags().noWrites();
+                }
+                case "fcall" -> {
+                    LoadedFunction found = functions.current().findFunction(request.toText(1));
+                    yield found != null && found.function().flags().noWrites();
+                }
+                default -> false;
+            };
+        } catch (CommandException _) {
+            // the client gets this error when its request runs
+            return false;
+        }
     }
 
     @Override

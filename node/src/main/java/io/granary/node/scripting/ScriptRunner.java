@@ -25,8 +25,7 @@ final class ScriptRunner {
         globals = engine.newGlobals();
         RedisTable redis = new RedisTable(log);
         LuaTable table = redis.table();
-        globals.set("redis", table);
-        globals.set("server", table);
+        RedisTable.publish(globals, table);
         ProtectedGlobals.protect(globals);
         invoker = new ScriptInvoker(engine, host, redis, false, log);
     }

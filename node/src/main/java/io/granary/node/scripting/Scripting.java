@@ -39,7 +39,7 @@ public final class Scripting implements AutoCloseable {
 
     /** Makes what runs the scripts of each dispatcher. */
     public SuspendableScripts.Factory suspendable() {
-        return (dispatcher, buffers) -> new ScriptLanes(contexts, scriptCommands, dispatcher, buffers);
+        return (dispatcher, buffers) -> new ScriptLanes(contexts, scriptCommands, functions, dispatcher, buffers);
     }
 
     public List<List<Command<NodeCall>>> families() {

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +87,11 @@ record TrackingOptions(
     }
 
     private void checkOverlaps(List<byte[]> existing) {
+        Set<byte[]> overlapping = overlapping(Stream.concat(existing.stream(), prefixes.stream()));
         for (int i = 0; i < prefixes.size(); i++) {
+            if (!overlapping.contains(prefixes.get(i))) {
+                continue;
+            }
             for (byte[] other : existing) {
                 checkOverlap(prefixes.get(i), other, "an existing");
             }
@@ -94,9 +101,28 @@ record TrackingOptions(
         }
     }
 
-    private static void checkOverlap(byte[] prefix, byte[] other, String which) {
+    /** The prefixes that overlap with any other. In sorted order, each prefix is followed by all that begin with it. */
+    private static Set<byte[]> overlapping(Stream<byte[]> all) {
+        Set<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
+        byte[] shortest = null;
+        for (byte[] prefix : all.sorted(Arrays::compareUnsigned).toList()) {
+            if (shortest != null && overlap(shortest, prefix)) {
+                found.add(shortest);
+                found.add(prefix);
+            } else {
+                shortest = prefix;
+            }
+        }
+        return found;
+    }
+
+    private static boolean overlap(byte[] prefix, byte[] other) {
         int length = Math.min(prefix.length, other.length);
-        if (Arrays.equals(prefix, 0, length, other, 0, length)) {
+        return Arrays.equals(prefix, 0, length, other, 0, length);
+    }
+
+    private static void checkOverlap(byte[] prefix, byte[] other, String which) {
+        if (overlap(prefix, other)) {
             throw Errors.err("Prefix '" + text(prefix) + "' overlaps with " + which + " prefix '" + text(other)
                     + "'. Prefixes for a single client must not overlap.");
         }

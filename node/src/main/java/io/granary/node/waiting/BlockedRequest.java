@@ -127,6 +127,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
             return;
         }
         statistics.called(command.index(), ranNanos, services.tracksLatency());
+        session.profile().countCommand();
         if (failed || error != null) {
             statistics.failed(command.index());
         }

@@ -30,7 +30,7 @@ class CapabilitiesTest {
             assertThat(ask(client, "GET k")).isEqualTo("v");
             assertThat(ask(client, "SET k w")).isEqualTo(redirect);
             assertThat(ask(old, "SET k w")).startsWith("READONLY ");
-            assertThat(ask(old, "READONLY")).isEqualTo("ERR This instance has cluster support disabled");
+            assertThat(ask(old, "READONLY")).isEqualTo("OK");
             assertThat(ask(client, "CLIENT LIST CAPA r").lines()).hasSize(1);
             assertThat(ask(client, "REPLICAOF NO ONE")).isEqualTo("OK");
             assertThat(ask(client, "SET k w")).isEqualTo("OK");

@@ -175,6 +175,24 @@ class ClientsTest extends OnEitherServer {
     }
 
     @Test
+    void aPauseOfWritesLetsScriptsGoOnThatDeclareNoWrites() {
+        String script = "#!lua flags=no-writes\nreturn redis.call('GET', KEYS[1])";
+        try (Connection operator = Connection.raw(server); Connection client = Connection.raw(server)) {
+            operator.cli("SET", "paused", "4");
+            operator.cli("FUNCTION", "LOAD", "REPLACE", "#!lua name=paused\n"
+                    + "redis.register_function{function_name='five', flags={'no-writes'}, callback=function() return 5 end}");
+            operator.cli("CLIENT", "PAUSE", "60000", "WRITE");
+            assertThat(client.cli("EVAL", script, "1", "paused")).isEqualTo("\"4\"");
+            assertThat(client.cli("EVALSHA", client.ask("SCRIPT", "LOAD", script).text(), "1", "paused")).isEqualTo("\"4\"");
+            assertThat(client.cli("MULTI") + client.cli("FCALL", "five", "0") + client.cli("EXEC")).isEqualTo("OKQUEUED1) (integer) 5");
+            client.request("EVAL", "#!lua\nreturn redis.call('INCR', KEYS[1])", "1", "paused");
+            await().until(() -> InfoText.parse(text(operator, "INFO", "clients")).number("blocked_clients") == 1);
+            operator.cli("CLIENT", "UNPAUSE");
+            assertThat(client.reply()).isEqualTo("(integer) 5");
+        }
+    }
+
+    @Test
     void aTransactionThatWritesWaitsAtItsEnd() {
         try (Connection operator = Connection.raw(server); Connection writer = Connection.raw(server)) {
             operator.cli("CLIENT", "PAUSE", "60000", "WRITE");

@@ -126,7 +126,7 @@ class WireProtocolTest extends OnEitherServer {
         "*1\\r\\n$536870913\\r\\n         | invalid bulk length",
         "*2\\r\\n$4\\r\\nECHO\\r\\n:1\\r\\n | expected '$', got ':'",
         "ECHO \"open\\r\\n                | unbalanced quotes in request",
-        "ECHO \"a\"b\\r\\n                | unbalanced quotes in request"})
+        "ECHO \"a\"\"\\r\\n               | unbalanced quotes in request"})
     void whatIsNoRequestEndsTheConnectionAfterEarlierReplies(String bytes, String reason) {
         try (Connection client = Connection.raw(server)) {
             client.send("PING\r\n" + bytes.strip().replace("\\r\\n", "\r\n") + "PING\r\n");

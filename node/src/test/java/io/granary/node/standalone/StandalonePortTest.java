@@ -62,13 +62,27 @@ class StandalonePortTest {
             for (Connection client : List.of(one, other)) {
                 assertThat(client.cli("INFO")).contains("redis_mode:standalone", "cluster_enabled:0", "role:master", "db15:keys=2");
                 assertThat(client.cli("CLUSTER", "INFO")).isEqualTo(NO_CLUSTER);
-                assertThat(client.cli("READONLY")).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("READONLY")).isEqualTo("OK");
                 String id = cluster.node(1).id().hex();
                 assertThat(client.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id)).isEqualTo(NO_CLUSTER);
                 assertThat(client.cli("CLUSTER", "GETSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
                 assertThat(client.cli("CLUSTER", "CANCELSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
                 assertThat(client.cli("CLUSTER", "SYNCSLOTS", "FINISH")).isEqualTo(NO_CLUSTER);
             }
+        }
+    }
+
+    @Test
+    void theServerNamesNoPortOfTheCluster() {
+        try (EmbeddedCluster shard = EmbeddedCluster.startWithReplicas(1, 1); Connection node = Connection.raw(shard.node(0).port())) {
+            int port = StandalonePorts.open(shard.node(0));
+            await().until(() -> node.ask("ROLE").items().get(2).items().size() == 1);
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.ask("ROLE").items().get(2).items()).isEmpty();
+                assertThat(client.ask("INFO").text()).contains("connected_slaves:0", "tcp_port:" + port)
+                        .doesNotContain("port=" + shard.node(0).port(), "port=" + shard.node(1).port());
+            }
+            assertThat(node.ask("INFO").text()).contains("connected_slaves:1", "port=" + shard.node(1).port());
         }
     }
 

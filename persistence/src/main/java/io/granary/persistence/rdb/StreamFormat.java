@@ -88,7 +88,7 @@ final class StreamFormat implements ValueFormat {
         }
     }
 
-    /** Writes the counts behind the producers. Granary does not count idempotent entries. */
+    /** Writes the counts behind the producers. Granary does not save its own counts. */
     @Override
     public void end(int rdbType, RdbOutput out) throws IOException {
         if (rdbType == RdbFormat.TYPE_STREAM_4 && out.writesProducerCounts()) {

@@ -32,7 +32,7 @@ public final class BitCommands {
                 .doc("2.2.0", "O(1)", "Returns a bit of a string.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
-        Command.of("BITCOUNT", "key [start end [BYTE | BIT]]", BitCommands::bitcount)
+        Command.of("BITCOUNT", "key [start [end [BYTE | BIT]]]", BitCommands::bitcount)
                 .doc("2.6.0", "O(N)", "Counts the bits of a string or a bitmap that are 1.")
                 .flags(READONLY)
                 .keys(RO, ACCESS)
@@ -91,12 +91,11 @@ public final class BitCommands {
     }
 
     private static void bitcount(SlotCall call) {
-        if (call.argc() == 3 || call.argc() > 5) {
+        if (call.argc() > 5) {
             throw Errors.SYNTAX;
         }
-        boolean ranged = call.argc() > 2;
-        long start = ranged ? call.integerArg(2) : 0;
-        long end = ranged ? call.integerArg(3) : -1;
+        long start = call.argc() > 2 ? call.integerArg(2) : 0;
+        long end = call.argc() > 3 ? call.integerArg(3) : -1;
         boolean inBits = call.argc() == 5 && countsBits(call, 4);
         long record = call.lookupRead(1);
         Bits bits = record == SlotStore.NONE ? NOTHING : bits(call, record);

@@ -82,8 +82,9 @@ public final class BitopCommand {
     }
 
     private static void storeCompressed(SlotCall call, CompressedResult result) {
+        int formerType = call.formerType(call.store(), call.lookupWrite(TARGET));
         long head = result.create(call.store());
-        call.attach(call.store(), TARGET, head, CompressedBitmap.KIND, SlotCall.NO_EXPIRY);
+        call.replaced(call.store(), formerType, call.attach(call.store(), TARGET, head, CompressedBitmap.KIND, SlotCall.NO_EXPIRY));
         call.changed(TARGET, "set");
     }
 
@@ -140,8 +141,11 @@ public final class BitopCommand {
         try {
             result = workbench.splice(result, HASH, 0, 0, length);
             operation.compute(new Strings(sources), BitString.of(workbench, result));
-            call.put(call.store(), TARGET, call.lookupWrite(TARGET), workbench.memory(), workbench.valueOffset(result), length,
+            long previous = call.lookupWrite(TARGET);
+            int formerType = call.formerType(call.store(), previous);
+            long record = call.put(call.store(), TARGET, previous, workbench.memory(), workbench.valueOffset(result), length,
                     kind, SlotCall.NO_EXPIRY);
+            call.replaced(call.store(), formerType, record);
             call.changed(TARGET, "set");
             if (operation.isOfRedis8() && call.recording()) {
                 call.rewrite(3).arg("SET").arg(call.request(), TARGET).argCopy(workbench.memory(), workbench.valueOffset(result), length);

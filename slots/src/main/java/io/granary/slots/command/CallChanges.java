@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class CallChanges extends CallArguments {
 
+    private static final int NO_TYPE = -1;
+
     private final Effects effects;
     private long changes;
     /** Whether the body has recorded other requests in place of this call. */
@@ -64,6 +66,23 @@ public abstract class CallChanges extends CallArguments {
             reportFields(keys, keyArg, event);
         }
         noted(keys, keyArg);
+    }
+
+    /**
+     * Begins to replace the whole value of a key. Pass the result to {@link #replaced} afterwards.
+     *
+     * @param previous the result of the look-up of the key
+     */
+    public final int formerType(SlotStore keys, long previous) {
+        return keyspace().events().wanted() && previous != SlotStore.NONE ? keys.type(previous) : NO_TYPE;
+    }
+
+    /** Reports the events {@code overwritten} and {@code type_changed}, if the key of this new record had a value. */
+    public final void replaced(SlotStore keys, int formerType, long record) {
+        if (formerType != NO_TYPE) {
+            keyspace().events().replaced(
+                    keys, keys.memory(), keys.keyOffset(record), keys.keyLength(record), keys.type(record) != formerType);
+        }
     }
 
     private void reportFields(SlotStore keys, int keyArg, String event) {

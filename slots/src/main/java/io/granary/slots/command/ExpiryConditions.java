@@ -8,18 +8,20 @@ import org.jspecify.annotations.Nullable;
  * The arguments behind the time in HEXPIRE, SEXPIRE and similar commands, which may come in any order.
  *
  * @param condition NX, XX, GT, LT, or null
+ * @param onlyExpiring whether XX is given. As in Valkey, it may come together with GT or LT
  * @param first the argument that is the first element
  * @param count the number of elements
  */
-public record ExpiryConditions(@Nullable String condition, int first, int count) {
+public record ExpiryConditions(@Nullable String condition, boolean onlyExpiring, int first, int count) {
 
     private static final int TIME = 2;
-    private static final List<String> WORDS = List.of("NX", "XX", "GT", "LT");
+    private static final List<String> WORDS = List.of("NX", "GT", "LT");
 
     /** @param element what the elements are called: {@code "field"} for arguments such as {@code FIELDS 2 a b} */
     public static ExpiryConditions of(SlotCall call, String element) {
         String keyword = element.toUpperCase(Locale.ROOT) + "S";
         String condition = null;
+        boolean onlyExpiring = false;
         boolean several = false;
         int first = 0;
         int count = 0;
@@ -31,6 +33,8 @@ public record ExpiryConditions(@Nullable String condition, int first, int count)
                 count = count(call, arg, element);
                 first = arg + 2;
                 arg = first + count - 1;
+            } else if (call.is(arg, "XX")) {
+                onlyExpiring = true;
             } else {
                 String word = word(call, arg);
                 several |= condition != null && !condition.equals(word);
@@ -40,10 +44,10 @@ public record ExpiryConditions(@Nullable String condition, int first, int count)
         if (first == 0) {
             throw Errors.err("missing " + keyword + " argument");
         }
-        if (several) {
+        if (several || onlyExpiring && "NX".equals(condition)) {
             throw Errors.err("Multiple condition flags specified");
         }
-        return new ExpiryConditions(condition, first, count);
+        return new ExpiryConditions(condition == null && onlyExpiring ? "XX" : condition, onlyExpiring, first, count);
     }
 
     private static int count(SlotCall call, int keywordArg, String element) {
@@ -90,7 +94,7 @@ public record ExpiryConditions(@Nullable String condition, int first, int count)
             case "NX" -> !expires;
             case "XX" -> expires;
             case "GT" -> expires && newMs > oldMs;
-            default -> !expires || newMs < oldMs;
+            default -> expires ? newMs < oldMs : !onlyExpiring;
         };
     }
 }

@@ -134,7 +134,10 @@ public class SlotCall extends KeyLookup {
         MemorySegment bytes = request().bytes();
         int offset = request().offset(valueArg);
         int length = request().length(valueArg);
-        return putString(keyArg, previous, bytes, offset, length, encodingOf(bytes, offset, length), expiryMs);
+        int formerType = formerType(store(), previous);
+        long record = putString(keyArg, previous, bytes, offset, length, encodingOf(bytes, offset, length), expiryMs);
+        replaced(store(), formerType, record);
+        return record;
     }
 
     /** As {@link #putArgument} for the text of an integer. */
@@ -211,7 +214,8 @@ public class SlotCall extends KeyLookup {
      */
     public final void storeResult(int keyArg, long previous, long result, long size, String event) {
         if (size > 0) {
-            move(workbench(), result, store(), keyArg, NO_EXPIRY);
+            int formerType = formerType(store(), previous);
+            replaced(store(), formerType, move(workbench(), result, store(), keyArg, NO_EXPIRY));
             changed(keyArg, event);
         } else if (previous != SlotStore.NONE) {
             store().remove(previous, hash(keyArg));

@@ -50,6 +50,9 @@ public final class FieldOptionCommands {
     private static void hgetdel(SlotCall call) {
         HashValue hash = HashValue.toWrite(call, 1);
         FieldArguments fields = FieldArguments.of(call);
+        if (hash != null) {
+            LiveFields.removeExpired(call, hash, fields);
+        }
         Request request = call.request();
         call.reply().array(fields.count());
         int done = 0;
@@ -96,8 +99,11 @@ public final class FieldOptionCommands {
         FieldOptions options = FieldOptions.ofHgetex(call);
         FieldExpiryOption option = options.expiry();
         FieldArguments fields = options.fields();
+        if (hash != null) {
+            LiveFields.removeExpired(call, hash, fields);
+        }
         call.reply().array(fields.count());
-        if (hash != null && option.given()) {
+        if (hash != null && hash.size() > 0 && option.given()) {
             hash.addExpiries();
         }
         int done = 0;
@@ -165,12 +171,19 @@ public final class FieldOptionCommands {
         FieldExpiryOption option = options.expiry();
         FieldArguments fields = options.fields();
         String condition = options.ofFields();
-        if (!options.allowsKey(HashValue.toWrite(call, 1) != null)
-                || condition != null && !allAre(call, fields, condition.equals("FXX"))) {
+        HashValue found = HashValue.toWrite(call, 1);
+        if (found != null && (condition != null || option.word())) {
+            LiveFields.removeExpired(call, found, fields);
+        }
+        if (!options.allowsKey(found != null && found.size() > 0)
+                || condition != null && !allAre(call, found, fields, condition.equals("FXX"))) {
+            if (found != null) {
+                MemberFamily.removeIfEmpty(call, 1, found);
+            }
             call.reply().integer(0);
             return;
         }
-        HashValue hash = HashValue.toWriteOrCreate(call, 1);
+        HashValue hash = found != null ? found : HashValue.toWriteOrCreate(call, 1);
         int done = 0;
         try {
             hash.expect(fields.count(), HashCommands.longest(call.request(), fields.first()), call.settings().limits());
@@ -211,8 +224,7 @@ public final class FieldOptionCommands {
         }
     }
 
-    private static boolean allAre(SlotCall call, FieldArguments fields, boolean present) {
-        HashValue hash = HashValue.toWrite(call, 1);
+    private static boolean allAre(SlotCall call, @Nullable HashValue hash, FieldArguments fields, boolean present) {
         Request request = call.request();
         for (int i = 0; i < fields.count(); i++) {
             int arg = fields.field(i);

@@ -7,7 +7,7 @@ import io.granary.slots.command.SlotCall;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The arguments of HGETEX or HSETEX behind the key. They may come in any order. */
+/** The arguments of HGETEX or HSETEX behind the key. They may come in any order. As in Valkey, an option may be repeated. */
 final class FieldOptions {
 
     private static final CommandException NO_FIELDS = Errors.err("missing FIELDS argument");
@@ -19,6 +19,7 @@ final class FieldOptions {
     private final SlotCall call;
     private @Nullable FieldArguments fields;
     private FieldExpiryOption expiry = FieldExpiryOption.NONE;
+    private @Nullable String expiryOption;
     private @Nullable String ofKey;
     private @Nullable String ofFields;
 
@@ -51,7 +52,7 @@ final class FieldOptions {
     }
 
     private static String single(@Nullable String before, String word, CommandException refusal) {
-        if (before != null) {
+        if (before != null && !before.equals(word)) {
             throw refusal;
         }
         return word;
@@ -66,9 +67,11 @@ final class FieldOptions {
         if (!FieldExpiryOption.isAt(call, arg, word)) {
             throw Errors.err("unknown argument: " + Errors.text(call.request(), arg));
         }
-        if (expiry.given()) {
+        String option = call.request().toText(arg);
+        if (expiry.given() && !option.equalsIgnoreCase(expiryOption)) {
             throw Errors.err("Only one of EX, PX, EXAT, PXAT or " + word + " arguments can be specified");
         }
+        expiryOption = option;
         expiry = FieldExpiryOption.at(call, arg, word);
         return expiry.next();
     }

@@ -25,7 +25,21 @@ public final class LiveFields {
         return find(call, hash, arg, "hexpired", true);
     }
 
-    /** As the other method. {@code event} is the event to publish if the field has expired; null for none. */
+    /** Removes the expired ones among these fields, with one event for all of them. The hash may be empty afterwards. */
+    static void removeExpired(SlotCall call, HashValue hash, FieldArguments fields) {
+        long before = hash.size();
+        try {
+            for (int i = 0; i < fields.count() && hash.size() > 0; i++) {
+                find(call, hash, fields.field(i), null);
+            }
+        } finally {
+            if (hash.size() < before) {
+                call.alsoChanged(call.store(), 1, "hexpired");
+            }
+        }
+    }
+
+    /** As {@link #find(SlotCall, HashValue, int)}. {@code event} is published if the field has expired; null for none. */
     static boolean find(SlotCall call, HashValue hash, int arg, @Nullable String event) {
         return find(call, hash, arg, event, call.mayRemoveExpired());
     }

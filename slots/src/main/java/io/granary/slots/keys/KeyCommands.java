@@ -150,11 +150,13 @@ public final class KeyCommands {
             return false;
         }
         SlotStore keys = call.store();
+        int formerType = call.formerType(keys, target);
         long renamed = call.move(keys, source, keys, 2, keys.expiry(source));
         announce(keys, target, renamed);
         keys.remove(source, call.hash(1));
         call.alsoChanged(keys, 1, "rename_from");
         call.changed(2, "rename_to");
+        call.replaced(keys, formerType, renamed);
         return true;
     }
 
@@ -202,9 +204,11 @@ public final class KeyCommands {
         if (previous != SlotStore.NONE && !replace) {
             return false;
         }
+        int formerType = call.formerType(target, previous);
         long copy = call.copy(call.store(), source, target, 2, call.store().expiry(source));
         announce(target, previous, copy);
         call.changed(target, 2, "copy_to");
+        call.replaced(target, formerType, copy);
         return true;
     }
 
@@ -229,12 +233,14 @@ public final class KeyCommands {
         if (source == SlotStore.NONE) {
             return false;
         }
-        boolean replaces = call.lookupWrite(target, 1) != SlotStore.NONE;
+        long previous = call.lookupWrite(target, 1);
+        boolean replaces = previous != SlotStore.NONE;
         if (replaces && !replace) {
             return false;
         }
         SlotStore keys = call.store();
-        call.move(keys, source, target, 1, keys.expiry(source));
+        int formerType = call.formerType(target, previous);
+        long moved = call.move(keys, source, target, 1, keys.expiry(source));
         if (replace && call.recording()) {
             // replicas and files of Redis 7.4 do not know REPLACE
             if (replaces) {
@@ -245,6 +251,7 @@ public final class KeyCommands {
         keys.remove(source, call.hash(1));
         call.alsoChanged(keys, 1, "move_from");
         call.changed(target, 1, "move_to");
+        call.replaced(target, formerType, moved);
         return true;
     }
 }

@@ -266,8 +266,10 @@ final class SortQuery implements AutoCloseable {
                 ListKind lists = new ListKind();
                 int kind = lists.encodingOf(Encoding.LISTPACK, list.segment(), 0, list.length(), call.settings().limits())
                         .kind(ValueType.LIST);
+                int formerType = call.formerType(keys, previous);
                 long record = call.put(
                         keys, storeArg, previous, list.segment(), 0, list.length(), kind, SlotCall.NO_EXPIRY);
+                call.replaced(keys, formerType, record);
                 if (list.length() > PackedValue.BYTES_MAX) {
                     lists.grow(keys, record, call.hash(storeArg));
                 }

@@ -19,6 +19,9 @@ public interface KeyEventListener {
     /** Reports which fields of a hash the latest event of the key concerns. Only if {@link KeyEvents#fieldsWanted}. */
     default void fieldsChanged(SlotStore store, MemorySegment key, long offset, int length, String event, List<byte[]> fields) {}
 
+    /** Reports that a command has replaced the whole value of a key. The command also reports an event of its own. */
+    default void replaced(SlotStore store, MemorySegment key, long offset, int length, boolean typeChanged) {}
+
     /** All keys of a slot were removed at once, without an event for each. */
     default void emptied(SlotStore store) {}
 }

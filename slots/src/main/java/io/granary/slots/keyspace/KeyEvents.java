@@ -107,6 +107,13 @@ public final class KeyEvents {
         }
     }
 
+    /** See {@link KeyEventListener#replaced}. */
+    public void replaced(SlotStore store, MemorySegment key, long offset, int length, boolean typeChanged) {
+        for (KeyEventListener listener : listeners) {
+            listener.replaced(store, key, offset, length, typeChanged);
+        }
+    }
+
     void emptied(SlotStore store) {
         for (KeyEventListener listener : listeners) {
             listener.emptied(store);

@@ -3,7 +3,6 @@ package io.granary.slots.sortedset;
 import io.granary.resp.Request;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.sortedset.MemberRange.Ranks;
 
 /** The arguments of ZRANGE and similar commands: a range of members, the order, and the part of the range to return. */
@@ -112,22 +111,11 @@ final class RangeQuery {
         if (by == By.RANK) {
             return set.cursor(descending ? set.size() - 1 - ranks.from() : ranks.from(), ranks.count(), descending);
         }
-        long first = first(ranks, set.encoding() == Encoding.LISTPACK);
-        if (first < ranks.from() || first >= ranks.end()) {
+        long first = descending ? ranks.end() - 1 - offset : ranks.from() + offset;
+        if (offset < 0 || offset >= ranks.count()) {
             return set.cursor(0, 0, descending);
         }
         long following = descending ? first - ranks.from() + 1 : ranks.end() - first;
         return set.cursor(first, limit < 0 ? following : Math.min(limit, following), descending);
-    }
-
-    /** The rank of the first member after the offset. For a skiplist, Redis counts a negative offset from the other end. */
-    private long first(Ranks ranks, boolean packed) {
-        if (offset < 0 && packed) {
-            return -1;
-        }
-        if (descending) {
-            return offset < 0 ? ranks.from() - offset - 1 : ranks.end() - 1 - offset;
-        }
-        return offset < 0 ? ranks.end() + offset : ranks.from() + offset;
     }
 }

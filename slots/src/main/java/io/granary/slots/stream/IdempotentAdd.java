@@ -66,12 +66,17 @@ final class IdempotentAdd {
             }
             return generated;
         }
+        if (stream == null) {
+            return false;
+        }
         Request request = call.request();
-        StreamId entry = stream == null ? null : new IdempotentIds(stream).find(
+        IdempotentIds ids = new IdempotentIds(stream);
+        StreamId entry = ids.find(
                 request.bytes(), request.offset(producerArg), request.length(producerArg), id, idOffset, idLength, call.nowMs());
         if (entry == null) {
             return false;
         }
+        ids.countDuplicate();
         StreamReply.id(call, entry);
         // as in Redis, this fails transactions that watch the key
         call.changed(KEY, null);

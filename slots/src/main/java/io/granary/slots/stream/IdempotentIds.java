@@ -17,13 +17,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * number      kind       ID                     bytes
- * 0           SETTINGS   0                      seconds 8 | maximum 8
+ * 0           SETTINGS   0                      seconds 8 | maximum 8 | added 8 | duplicates 8
  * producer    ORDER      order                  hash 8
  * producer    IDS        hash, order            entry 16 | idempotent ID
  * </pre>
  *
  * <p>A producer keeps a limited number of idempotent IDs, each for a limited time after the time in the ID of its entry. It loses
  * old ones when it adds an entry. Each addition also examines the next producer, so producers that have ended are forgotten.
+ *
+ * <p>The numbers of added IDs and of duplicates are statistics of this node. They are neither saved nor replicated.
  */
 final class IdempotentIds {
 
@@ -38,6 +40,8 @@ final class IdempotentIds {
     /** The owner of the producers' names. It is greater than the numbers that groups and consumers get before there are producers. */
     private static final int PRODUCERS = Integer.MAX_VALUE;
 
+    private static final int ADDED_AT = 2 * Long.BYTES;
+    private static final int DUPLICATES_AT = 3 * Long.BYTES;
     private static final int ENTRY_BYTES = 2 * Long.BYTES;
     private static final long MS_PER_SECOND = 1000;
 
@@ -77,12 +81,32 @@ final class IdempotentIds {
             producers().forEach(this::remove);
         }
         if (differ || !arePresent()) {
-            long at = tree.makeRoom(NumberedNames.STREAM, SETTINGS, 0, 0, 2 * Long.BYTES);
-            memory.set(LONG, at, seconds);
-            memory.set(LONG, at + Long.BYTES, maximum);
-            stream.tree().idempotent();
+            write(seconds, maximum, added(), duplicates());
         }
         return differ;
+    }
+
+    private void write(long seconds, long maximum, long added, long duplicates) {
+        long at = tree.makeRoom(NumberedNames.STREAM, SETTINGS, 0, 0, DUPLICATES_AT + Long.BYTES);
+        memory.set(LONG, at, seconds);
+        memory.set(LONG, at + Long.BYTES, maximum);
+        memory.set(LONG, at + ADDED_AT, added);
+        memory.set(LONG, at + DUPLICATES_AT, duplicates);
+        stream.tree().idempotent();
+    }
+
+    /** How many idempotent IDs this node has added or loaded. */
+    long added() {
+        return arePresent() ? memory.get(LONG, tree.offset() + ADDED_AT) : 0;
+    }
+
+    /** How many repeated entries this node has recognized. */
+    long duplicates() {
+        return arePresent() ? memory.get(LONG, tree.offset() + DUPLICATES_AT) : 0;
+    }
+
+    void countDuplicate() {
+        write(seconds(), maximum(), added(), duplicates() + 1);
     }
 
     // -- producers
@@ -101,6 +125,19 @@ final class IdempotentIds {
     /** The number of idempotent IDs of a producer. */
     long count(int producer) {
         return tree.countBefore(producer, ORDER + 1, 0, 0) - tree.countBefore(producer, ORDER, 0, 0);
+    }
+
+    /** As {@link #count}, without the IDs that are too old but have not been removed yet. */
+    long countValid(int producer, long nowMs) {
+        long valid = count(producer);
+        for (long order = 0; seekOrder(producer, order); order++) {
+            order = tree.ms();
+            if (!isFoundOld(producer, nowMs)) {
+                break;
+            }
+            valid--;
+        }
+        return valid;
     }
 
     // -- idempotent IDs
@@ -160,7 +197,7 @@ final class IdempotentIds {
     void add(
             MemorySegment producer, long offset, int length, MemorySegment id, long idOffset, int idLength, StreamId entry,
             long nowMs) {
-        configure(seconds(), maximum());
+        write(seconds(), maximum(), added() + 1, duplicates());
         int number = names.find(PRODUCERS, FACTS_BYTES, producer, offset, length);
         if (number == NumberedNames.NONE) {
             number = names.add(PRODUCERS, FACTS_BYTES, producer, offset, length);
@@ -212,13 +249,14 @@ final class IdempotentIds {
     }
 
     private void forgetOld(int producer, long nowMs) {
-        while (seekOrder(producer, 0)) {
-            long order = tree.ms();
-            if (!tree.find(producer, IDS, memory.get(LONG, tree.offset()), order) || !isOld(entry(), nowMs)) {
-                return;
-            }
+        while (seekOrder(producer, 0) && isFoundOld(producer, nowMs)) {
             removeOldest(producer);
         }
+    }
+
+    /** Whether the ID that {@link #seekOrder} has found is too old. */
+    private boolean isFoundOld(int producer, long nowMs) {
+        return tree.find(producer, IDS, memory.get(LONG, tree.offset()), tree.ms()) && isOld(entry(), nowMs);
     }
 
     /** Examines the producer whose name follows in the tree, and removes it if it has no idempotent IDs any more. */

@@ -100,7 +100,7 @@ public final class ReadCommand {
         if (stream == null || StreamId.MAX.equals(behind)) {
             return false;
         }
-        StreamId first = behind == null ? stream.lastId() : behind.next();
+        StreamId first = behind == null ? stream.lastEntryId() : behind.next();
         if (!stream.entries(first, StreamId.MAX, false).next()) {
             return false;
         }

@@ -21,8 +21,8 @@ final class ReadProgress {
         added = stream.entriesAdded();
         lastId = stream.lastId();
         maxDeletedId = stream.maxDeletedId();
-        // the first node begins with its first entry, unless this was deleted
-        firstId = length > 0 && added == length ? stream.firstNodeId() : stream.firstId();
+        // the first node begins with its first entry, unless this was deleted; files of Redis 6 do not count such entries as added
+        firstId = length > 0 && added == length && !stream.firstNodeHasDeleted() ? stream.firstNodeId() : stream.firstId();
     }
 
     /** Whether an entry with this or a greater ID may have been deleted. */

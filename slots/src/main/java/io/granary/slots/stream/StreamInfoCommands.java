@@ -13,6 +13,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
 import io.granary.slots.command.SlotCall;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /** XINFO: information about a stream, its groups and their consumers. */
 public final class StreamInfoCommands {
@@ -147,7 +148,7 @@ public final class StreamInfoCommands {
         ReplyWriter reply = call.reply();
         IdempotentIds idempotentIds = new IdempotentIds(stream);
         boolean idempotent = idempotentIds.arePresent();
-        reply.map((full ? 9 : 10) + (idempotent ? 4 : 0));
+        reply.map((full ? 9 : 10) + (idempotent ? 6 : 0));
         number(reply, "length", stream.length());
         long nodes = stream.length() == 0 ? 0 : stream.tree().head().leaves();
         number(reply, "radix-tree-keys", nodes);
@@ -157,11 +158,7 @@ public final class StreamInfoCommands {
         number(reply, "entries-added", stream.entriesAdded());
         id(call, "recorded-first-entry-id", stream.firstId());
         if (idempotent) {
-            number(reply, "idmp-duration", idempotentIds.seconds());
-            number(reply, "idmp-maxsize", idempotentIds.maximum());
-            List<NumberedNames.Name> producers = idempotentIds.producers();
-            number(reply, "pids-tracked", producers.size());
-            number(reply, "iids-tracked", producers.stream().mapToLong(each -> idempotentIds.count(each.number())).sum());
+            producers(call, idempotentIds);
         }
         if (full) {
             reply.bulk("entries");
@@ -174,6 +171,18 @@ public final class StreamInfoCommands {
             reply.bulk("last-entry");
             entry(call, stream.entries(StreamId.MIN, StreamId.MAX, true));
         }
+    }
+
+    private static void producers(SlotCall call, IdempotentIds ids) {
+        LongSummaryStatistics tracked = ids.producers().stream().mapToLong(each -> ids.countValid(each.number(), call.nowMs()))
+                .filter(count -> count > 0).summaryStatistics();
+        ReplyWriter reply = call.reply();
+        number(reply, "idmp-duration", ids.seconds());
+        number(reply, "idmp-maxsize", ids.maximum());
+        number(reply, "pids-tracked", tracked.getCount());
+        number(reply, "iids-tracked", tracked.getSum());
+        number(reply, "iids-added", ids.added());
+        number(reply, "iids-duplicates", ids.duplicates());
     }
 
     private static void entry(SlotCall call, EntryCursor entries) {

@@ -8,6 +8,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.Listpack;
 import io.granary.slots.stream.DeletionOptions.References;
 import io.granary.slots.tree.IdTree;
 import io.granary.slots.tree.KeyedTree;
@@ -156,6 +157,12 @@ public final class StreamValue {
     StreamId firstNodeId() {
         tree.seekFirst();
         return tree.hasLeaf() ? new StreamId(tree.masterMs(), tree.masterSequence()) : StreamId.MAX;
+    }
+
+    /** Whether the first node, which must exist, contains deleted entries. */
+    boolean firstNodeHasDeleted() {
+        tree.seekFirst();
+        return Listpack.integer(tree.memory(), Listpack.next(tree.memory(), tree.first())) > 0;
     }
 
     /** The ID of the last entry, or {@link StreamId#MIN} if there is none. */

@@ -64,7 +64,7 @@ final class TrimOptions {
         while (at < call.argc() && parseOption()) {
             at++;
         }
-        if (limited && add) {
+        if (add && (limited || producerArg > 0)) {
             requireId();
         }
         if (producerArg > 0 && at < call.argc() && !isSign('*', at) && !call.settings().streamed()) {
@@ -147,7 +147,7 @@ final class TrimOptions {
         return idempotentIdArg;
     }
 
-    /** Refuses an invalid ID of XADD. Like Redis, this checks the ID before it complains about LIMIT. */
+    /** Refuses an invalid ID of XADD. Like Redis, this checks the ID before it complains about LIMIT or IDMP. */
     private void requireId() {
         if (at < call.argc() && !isSign('*', at) && StreamId.parseWithoutSequence(call.request(), at) == null) {
             StreamId.parseStrictly(call.request(), at, 0);

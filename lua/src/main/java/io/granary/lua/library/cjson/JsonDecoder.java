@@ -15,6 +15,7 @@ final class JsonDecoder {
     private final byte[] json;
     private final JsonReader reader;
     private final int maxDepth;
+    private final boolean markArrays;
     private JsonToken token;
     private int depth;
 
@@ -26,6 +27,7 @@ final class JsonDecoder {
         this.json = call.string(1).bytes();
         this.reader = new JsonReader(call.state, json, settings.decodeInvalidNumbers);
         this.maxDepth = settings.decodeMaxDepth;
+        this.markArrays = settings.markArrays;
     }
 
     Object decode() {
@@ -96,6 +98,12 @@ final class JsonDecoder {
 
     private LuaTable array() {
         LuaTable table = newTable(2);
+        if (markArrays) {
+            LuaTable mark = call.newTable(0, 1);
+            mark.set(JsonSettings.ARRAY_MARK, true);
+            mark.setReadOnly(true);
+            table.setMetatable(mark);
+        }
         values++;
         next();
         int index = 0;

@@ -116,8 +116,10 @@ final class JsonEncoder {
             throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
         }
         call.requireStack(depth * CALLS_PER_TABLE);
-        int length = arrayLength(table);
-        if (length > 0) {
+        Object mark = table.metatable() == null ? null : table.metatable().get(JsonSettings.ARRAY_MARK);
+        boolean marked = mark != null && !mark.equals(false);
+        int length = marked ? table.length() : arrayLength(table);
+        if (marked || length > 0) {
             values++;
             appendArray(table, length);
             values--;

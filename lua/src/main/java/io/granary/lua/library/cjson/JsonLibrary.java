@@ -30,6 +30,7 @@ public final class JsonLibrary {
         LibraryTable functions = new LibraryTable(0);
         functions.add("encode", library::encode);
         functions.add("decode", library::decode);
+        functions.add("decode_array_with_array_mt", library::markArrays);
         functions.add("encode_sparse_array", library::encodeSparseArray);
         functions.add("encode_max_depth", library::encodeMaxDepth);
         functions.add("decode_max_depth", library::decodeMaxDepth);
@@ -67,6 +68,12 @@ public final class JsonLibrary {
     }
 
     // -- settings: each function changes a setting if it gets an argument, and returns the present value
+
+    private Object markArrays(Call call) {
+        limitArguments(call, 1);
+        settings.markArrays = choice(call, SWITCH, settings.markArrays ? 1 : 0) == 1;
+        return settings.markArrays;
+    }
 
     private Object encodeSparseArray(Call call) {
         limitArguments(call, 3);

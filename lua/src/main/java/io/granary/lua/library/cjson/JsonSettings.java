@@ -6,6 +6,8 @@ package io.granary.lua.library.cjson;
  */
 public final class JsonSettings {
 
+    /** The field in the metatable of a table that is always encoded as an array. */
+    static final String ARRAY_MARK = "__is_cjson_array";
     static final int PRECISION_MAX = 14;
 
     private static final int DEPTH = 1000;
@@ -32,6 +34,8 @@ public final class JsonSettings {
     /** Whether the decoder accepts {@code inf}, {@code nan}, hexadecimal numbers and leading zeros. */
     volatile boolean decodeInvalidNumbers;
 
+    /** Whether decoded arrays get a metatable, by which the encoder tells an empty array from an empty object. */
+    volatile boolean markArrays;
     /** Whether lua-cjson keeps its buffer. This setting has no effect here. */
     volatile boolean keepBuffer;
 
@@ -54,6 +58,7 @@ public final class JsonSettings {
         precision = PRECISION_MAX;
         encodeInvalidNumbers = InvalidNumbers.ERROR;
         decodeInvalidNumbers = true;
+        markArrays = false;
         keepBuffer = true;
     }
 }
