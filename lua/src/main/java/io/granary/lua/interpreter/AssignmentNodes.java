@@ -40,13 +40,17 @@ final class AssignmentNodes {
 
         @Override
         int execute(Frame frame) {
-            double a = frame.toNumber(frame.slots[slot]);
+            double a = frame.localNumber(slot);
             if (Double.isNaN(a)) {
                 return set(frame, sum.withOtherLeft(frame));
             }
             double b = sum.right.number(frame);
             double result = a + b;
-            return set(frame, Double.isNaN(result) ? sum.withOtherRight(frame, a, b) : result);
+            if (Double.isNaN(result)) {
+                return set(frame, sum.withOtherRight(frame, a, b));
+            }
+            frame.count(slot, result);
+            return NORMAL;
         }
 
         private int set(Frame frame, double result) {

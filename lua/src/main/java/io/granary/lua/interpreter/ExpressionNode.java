@@ -30,7 +30,7 @@ abstract class ExpressionNode {
     }
 
     final Object value(Frame frame) {
-        return slot >= 0 ? frame.slots[slot] : evaluate(frame);
+        return slot >= 0 ? frame.local(slot) : evaluate(frame);
     }
 
     /**
@@ -38,7 +38,7 @@ abstract class ExpressionNode {
      * which may be NaN or not a number at all.
      */
     final double number(Frame frame) {
-        return slot >= 0 ? frame.toNumber(frame.slots[slot]) : evaluateNumber(frame);
+        return slot >= 0 ? frame.localNumber(slot) : evaluateNumber(frame);
     }
 
     /** Evaluates the expression to one value. */

@@ -12,7 +12,7 @@ final class Frame extends Activation {
 
     final Closure closure;
 
-    /** The local variables, each a value or a {@link Cell}. */
+    /** The local variables, each a value, a {@link Cell} or a {@link Counter}. */
     final Object[] slots;
 
     /** The arguments beyond the parameters. */
@@ -26,6 +26,11 @@ final class Frame extends Activation {
 
     private Site site;
     private int lostCallers;
+
+    /** The number in a variable of a loop or a sum. It saves an object for each change, and never leaves its slot. */
+    private static final class Counter {
+        double number;
+    }
 
     Frame(Activation caller, Closure closure) {
         super(caller, closure.code.levels());
@@ -82,6 +87,26 @@ final class Frame extends Activation {
         }
         value = result;
         return Double.NaN;
+    }
+
+    /** The value of a local variable that no inner function uses. */
+    Object local(int slot) {
+        Object held = slots[slot];
+        return held instanceof Counter counter ? (Object) counter.number : held;
+    }
+
+    /** As {@link #toNumber}, for such a variable. */
+    double localNumber(int slot) {
+        Object held = slots[slot];
+        return held instanceof Counter counter ? counter.number : toNumber(held);
+    }
+
+    /** Sets such a variable to a number that is not NaN. */
+    void count(int slot, double number) {
+        if (!(slots[slot] instanceof Counter)) {
+            slots[slot] = new Counter();
+        }
+        ((Counter) slots[slot]).number = number;
     }
 
     /** Reverts {@link #toNumber}. */

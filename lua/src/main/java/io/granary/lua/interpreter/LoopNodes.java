@@ -95,7 +95,11 @@ final class LoopNodes {
             frame.state.work(1);
             int rounds = 0;
             for (double index = from; by > 0 ? index <= to : to <= index; index += by) {
-                frame.slots[slot] = captured ? new Cell(index) : (Object) index;
+                if (captured) {
+                    frame.slots[slot] = new Cell(index);
+                } else {
+                    frame.count(slot, index);
+                }
                 int outcome = body.execute(frame);
                 if (outcome != NORMAL) {
                     return outcome == BREAK ? NORMAL : outcome;

@@ -59,7 +59,7 @@ final class VariableNodes {
 
         @Override
         Object evaluate(Frame frame) {
-            return frame.slots[slot];
+            return frame.local(slot);
         }
 
         @Override
