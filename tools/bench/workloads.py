@@ -28,6 +28,7 @@ class Row:
     at_replica: bool = False    # the clients read from the replica
     standalone: bool = False    # Granary's clients use the standalone port
     scraped: bool = False       # the metrics are fetched in each turn
+    warms_alone: bool = False   # the setting has code that runs once for all clients that are ready
     waits: bool = False         # the clients of other servers end each pipeline with WAIT
 
 
@@ -126,8 +127,8 @@ TABLES = {
     ],
     "settings": [
         common("none"),
-        common("append-only file", directives={"appendonly": "yes"}),
-        common("TLS", tls=True),
+        common("append-only file", directives={"appendonly": "yes"}, warms_alone=True),
+        common("TLS", tls=True, warms_alone=True),
         common("RESP3", greeting="HELLO 3"),
         common("READONLY", greeting="READONLY"),
         common("tracking", greeting="HELLO 3 ; CLIENT TRACKING ON"),
@@ -136,7 +137,7 @@ TABLES = {
         common("metrics, scraped in each turn", scraped=True),
         common("Granary: standalone port", standalone=True),
         common("Granary: a memory group", of_granary={"memory-group": "cache pattern app:key:* limit 500mb policy allkeys-lru"}),
-        common("Granary: the promise", of_granary=PROMISE),
+        common("Granary: the promise", of_granary=PROMISE, warms_alone=True),
         common("Granary: the promise; Valkey: WAIT", of_granary=PROMISE, waits=True),
     ],
     "commands": [

@@ -35,6 +35,7 @@ public final class ReplyWriter {
 
     private static final long OK = word("+OK\r\n");
     private static final long PONG = word("+PONG\r\n");
+    private static final long QUEUED = word("+QUEUED");
     private static final long NULL_BULK = word("$-1\r\n");
     private static final long NULL_ARRAY = word("*-1\r\n");
     private static final long NULL = word("_\r\n");
@@ -91,6 +92,11 @@ public final class ReplyWriter {
 
     public void ok() {
         shortLine(OK, 5);
+    }
+
+    public void queued() {
+        shortLine(QUEUED, 7);
+        lineEnd();
     }
 
     public void pong() {

@@ -65,7 +65,7 @@ public final class PermissionCheck implements KeyVisitor {
         if (!selector.commands().allow(command, checked)) {
             return new Denial(Reason.COMMAND, 0);
         }
-        if (!selector.allKeys()) {
+        if (!selector.allKeys() && checked.count() > 1) {
             request = checked;
             patterns = selector.keys();
             deniedKey = 0;

@@ -177,7 +177,9 @@ public final class TransactionCommands {
         for (WatchedKey watched : transaction.watched()) {
             stripes.set(watched.slot() & keyspace.stripes() - 1);
         }
-        ExecConditions.keys(call.request(), (key, _) -> stripes.set(ExecConditions.slot(call, key) & keyspace.stripes() - 1));
+        if (call.argc() > 1) {
+            ExecConditions.keys(call.request(), (key, _) -> stripes.set(ExecConditions.slot(call, key) & keyspace.stripes() - 1));
+        }
         // All keys that are named lie in one slot: EXEC is refused otherwise.
         if (transaction.queue().slot() >= 0) {
             stripes.set(transaction.queue().slot() & keyspace.stripes() - 1);

@@ -493,7 +493,7 @@ final class Admission {
         if (transaction.broken() || transaction.spoiled()) {
             // This transaction will never run. As in Redis, further commands are not stored, so that a failed transaction
             // cannot grow.
-            reply.status("QUEUED");
+            reply.queued();
             return true;
         }
         CommandQueue queue = transaction.queue();
@@ -506,7 +506,7 @@ final class Admission {
         }
         transaction.database(database);
         caller.profile().queued(queue.size());
-        reply.status("QUEUED");
+        reply.queued();
         return true;
     }
 }

@@ -18,7 +18,7 @@ final class QueuedSelect {
 
     /** The database after a command. A SELECT that will fail changes nothing. */
     static int after(Command<NodeCall> command, Request request, int database, DatabaseNumbers numbers) {
-        if (!command.name().equals("SELECT")) {
+        if (command.firstKey() > 0 || !command.name().equals("SELECT")) {
             return database;
         }
         long number = number(request, 1);

@@ -47,7 +47,7 @@ public final class Router {
 
     /** The slot of all keys of the request, {@link #NO_KEYS}, or another negative code that {@link #route} explains. */
     public int slotOf(Request request, Command<?> command) {
-        if (command.movableKeys()) {
+        if (command.movableKeys() && request.count() > 1) {
             return search.slotOf(request, command);
         }
         int first = command.firstKey();

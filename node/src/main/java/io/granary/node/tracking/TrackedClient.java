@@ -94,15 +94,18 @@ final class TrackedClient implements KeyTracking {
 
     @Override
     public void read(Command<?> command, SlotCall call) {
-        command.keys(call.request(), (argument, _) -> tracking.remember(this, call, argument));
+        if (command.hasOneKey()) {
+            tracking.remember(this, call, command.firstKey());
+        } else {
+            command.keys(call.request(), (argument, _) -> tracking.remember(this, call, argument));
+        }
     }
 
     @Override
     public void commandEnded(@Nullable Command<?> command, ReplyWriter reply) {
         tracking.limit();
         commandBegins(reply);
-        boolean ofClient = command != null && command.fullName().startsWith("client|");
-        if (!session.transaction().open() && !ofClient) {
+        if (cachingGiven && !session.transaction().open() && (command == null || !command.fullName().startsWith("client|"))) {
             cachingGiven = false;
         }
     }

@@ -19,7 +19,8 @@ import java.util.random.RandomGenerator;
  * matter: a name stands for the keys with this name in all databases.
  *
  * <p>The table is a second set of stores beside the data. It uses the same native memory and the same locks. So it does not
- * grow the heap, and a thread that changes a key already holds the lock of the table entry.
+ * grow the heap, and a thread that changes a key already holds the lock of the table entry. The slots of a stripe
+ * share a store, because fewer stores stay in the processor's cache.
  */
 final class TrackingTable {
     private static final ValueLayout.OfLong ID = ValueLayout.JAVA_LONG_UNALIGNED;
@@ -47,9 +48,13 @@ final class TrackingTable {
         return items.get();
     }
 
+    private SlotStore storeOf(int slot) {
+        return entries.store(0, slot & keyspace.stripes() - 1);
+    }
+
     /** Notes that a client has read a key; the lock of its slot is held. */
     void add(int slot, MemorySegment key, long offset, int length, long client) {
-        SlotStore store = entries.store(0, slot);
+        SlotStore store = storeOf(slot);
         long hash = keyspace.hash(key, offset, length);
         long record = store.find(key, offset, length, hash);
         if (record == SlotStore.NONE) {
@@ -86,7 +91,7 @@ final class TrackingTable {
 
     /** Removes a key and returns the clients that have read it. The lock of its slot is held. */
     long[] remove(int slot, MemorySegment key, long offset, int length) {
-        SlotStore store = entries.store(0, slot);
+        SlotStore store = storeOf(slot);
         if (store.size() == 0) {
             return NO_CLIENTS;
         }
@@ -111,15 +116,15 @@ final class TrackingTable {
 
     /** Removes a random key. The caller may hold locks, so this method waits for none. */
     void removeAny(RandomGenerator random, Forgotten told) {
-        int first = random.nextInt(keyspace.slots());
-        for (int i = 0; i < keyspace.slots(); i++) {
-            int slot = first + i & keyspace.slots() - 1;
+        int first = random.nextInt(keyspace.stripes());
+        for (int i = 0; i < keyspace.stripes(); i++) {
+            int slot = first + i & keyspace.stripes() - 1;
             StripeLock lock = keyspace.lock(slot);
             if (!lock.tryLock()) {
                 continue;
             }
             try {
-                SlotStore store = entries.store(0, slot);
+                SlotStore store = storeOf(slot);
                 if (store.size() > 0) {
                     removeAny(store, random, told);
                     return;

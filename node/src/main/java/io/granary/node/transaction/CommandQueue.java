@@ -10,7 +10,9 @@ import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Effects;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands that wait for EXEC, with copies of their arguments. They are stored one after the other in one block of native
@@ -23,10 +25,14 @@ import java.lang.foreign.MemorySegment;
 public final class CommandQueue {
     private static final int HEAD_BYTES = 2 * Integer.BYTES;
     private static final int LEAST_BYTES = 1024;
+    private static final int KEPT_BYTES = 512;
     private static final long MOST_BYTES = Integer.MAX_VALUE - 8L;
 
-    private ByteBuf memory;
-    private MemorySegment segment;
+    private @Nullable ByteBuf memory;
+    private MemorySegment segment = MemorySegment.NULL;
+    /** The memory for short transactions, from the second one on. The garbage collector frees it. */
+    private MemorySegment kept = MemorySegment.NULL;
+    private boolean usedBefore;
     private int used;
     private int size;
     private long flags;
@@ -97,14 +103,19 @@ public final class CommandQueue {
     }
 
     private void makeRoom(int bytes, ByteBufAllocator allocator) {
-        if (memory != null && memory.capacity() - used >= bytes) {
+        if (usedBefore && segment.byteSize() == 0) {
+            kept = Arena.ofAuto().allocate(KEPT_BYTES);
+            segment = kept;
+        }
+        usedBefore = true;
+        if (segment.byteSize() - used >= bytes) {
             return;
         }
         int capacity = (int) Math.min(MOST_BYTES, Math.max(LEAST_BYTES, 2L * (used + (long) bytes)));
         ByteBuf grown = allocator.directBuffer(capacity, capacity);
         MemorySegment grownSegment = MemorySegment.ofBuffer(grown.nioBuffer(0, capacity));
+        Segments.copy(segment, 0, grownSegment, 0, used);
         if (memory != null) {
-            Segments.copy(segment, 0, grownSegment, 0, used);
             memory.release();
         }
         memory = grown;
@@ -134,7 +145,7 @@ public final class CommandQueue {
         if (memory != null) {
             memory.release();
             memory = null;
-            segment = null;
+            segment = kept;
         }
         used = 0;
         size = 0;

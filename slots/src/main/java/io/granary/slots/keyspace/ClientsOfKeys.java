@@ -124,6 +124,9 @@ public final class ClientsOfKeys {
             byte[] bytes = key.asSlice(offset, length).toArray(BYTE);
             if (watched != null && watched.holds(bytes)) {
                 watched.touched(bytes, KeyState.LIVE, state(bytes));
+                if (watched.isEmpty()) {
+                    watched = null;
+                }
             }
             wake(ByteBuffer.wrap(bytes));
         }

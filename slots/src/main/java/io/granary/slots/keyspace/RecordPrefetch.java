@@ -67,7 +67,8 @@ public final class RecordPrefetch {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             SlotStore store = stores[i];
-            sum += store.table.position(1) + store.marks.current() + (store.clients().watched() == null ? 0 : 1);
+            sum += store.table.position(1) + store.marks.current() + (store.clients().watched() == null ? 0 : 1)
+                    + (store.notes().hasLimits() ? 1 : 0);
         }
         touched += sum;
     }

@@ -154,10 +154,18 @@ public final class ListCommands {
     }
 
     static void removeAtEnd(SlotCall call, int keyArg, ListValue list, ListEnd end, long count) {
-        list.remove(end == ListEnd.LEFT ? 0 : list.size() - count, count);
+        long size = list.size();
+        // The last elements go with their key. A job queue would otherwise move its record for each job.
+        if (count < size) {
+            list.remove(end == ListEnd.LEFT ? 0 : size - count, count);
+        }
         call.changedMany(count);
         call.alsoChanged(call.store(), keyArg, end.popped);
-        afterRemoval(call, keyArg, list);
+        if (count < size) {
+            list.shrink(call.settings().limits());
+        } else {
+            call.removeEmpty(keyArg, list.record());
+        }
     }
 
     /** Updates a list after a removal. An empty list loses its key. A list that has become small may get its first encoding again. */

@@ -86,7 +86,6 @@ final class LogSender {
             return;
         }
         acknowledgements.askForThoseWhoWait();
-        boolean calm = gathering.isCalm();
         long from = reader.offset();
         long to = from + reader.behind();
         if (to > from && !acknowledgements.askedBetween(from, to)) {
@@ -105,22 +104,27 @@ final class LogSender {
             round += next.readableBytes();
         }
         flushing = true;
-        int sent = round;
+        int bytes = round;
         ChannelFuture flushed = channel.writeAndFlush(part);
-        flushed.addListener(_ -> {
-            flushing = false;
-            counts.sent(sent);
-            if (acknowledgements.askedBetween(from, reader.offset())) {
-                gathering.hurry();
-            }
-            if (calm && !closed && reader.behind() == 0) {
-                // the next writer can wake this sender at once
-                rest();
-            } else {
-                // later, so that bytes that are appended meanwhile are sent together
-                onLoop();
-            }
-        });
+        if (flushed.isDone()) {
+            sent(from, bytes);
+        } else {
+            flushed.addListener(_ -> sent(from, bytes));
+        }
+    }
+
+    private void sent(long from, int bytes) {
+        flushing = false;
+        counts.sent(bytes);
+        if (acknowledgements.askedBetween(from, reader.offset())) {
+            gathering.hurry();
+        } else {
+            gathering.written();
+        }
+        if (!closed) {
+            // The next round is a later task, so bytes that are appended meanwhile are sent together.
+            rest();
+        }
     }
 
     /** Makes this sender idle, unless a writer has just appended bytes and has not seen that the sender is idle. */

@@ -59,17 +59,23 @@ final class SendGathering {
 
     /** Called before bytes are written for which no client waits. */
     void begin() {
-        long now = nanos.getAsLong();
-        endIfOver(now);
         if (gathers) {
             return;
         }
+        long now = nanos.getAsLong();
         if (!isCalm() && now - leftNanos < PERIOD_NANOS && cork(true)) {
             gathers = true;
             lookLater(now);
             awaitSleep();
         } else {
             left(now);
+        }
+    }
+
+    /** Called after these bytes were written. If the period is over, they leave with the collected ones. */
+    void written() {
+        if (gathers) {
+            endIfOver(nanos.getAsLong());
         }
     }
 

@@ -32,6 +32,7 @@ class SendGatheringTest {
     private void write(String text) {
         connection.gathering().begin();
         connection.sender().writeAndFlush(ByteBufUtil.writeAscii(connection.sender().alloc(), text));
+        connection.gathering().written();
     }
 
     private void hurry() {
@@ -79,7 +80,9 @@ class SendGatheringTest {
             connection.pass(1);
             write("c");
         });
-        connection.settle();
+        assertThat(connection.gathers()).isFalse();
+        assertThat(connection.received(3)).isEqualTo("abc");
+        connection.run(() -> write("d"));
         assertThat(connection.gathers()).as("the next period has begun").isTrue();
     }
 
