@@ -57,8 +57,12 @@ final class Operator {
             site.servers().forEach(site::revive);
         }
         List<SimulatedServer> members = site.answering();
-        String node = members.get(random.nextInt(members.size())).address();
+        SimulatedServer member = members.get(random.nextInt(members.size()));
+        String node = member.address();
         Run run = run(List.of(verb, node), password);
+        if (run.out().contains("No answer;") && revive(member)) {
+            run = run(List.of(verb, node), password);
+        }
         if (run.out().contains("Log in with the present password")) {
             password = otherPassword();
             run = run(List.of(verb, node), password);
