@@ -38,7 +38,7 @@ public record Spin(String model, Path folder) {
         run(Programs.find("spin"), macros, "-a", "model.pml");
         run(Programs.find("gcc"), List.of(options), "-w", "-DSAFETY", "-DNOREDUCE", "-DNOCOMP", "-DMEMLIM=4096", "-o", "search", "pan.c");
         // a state in which no step is possible is no error, and neither is a step that is never taken
-        return run(folder.resolve("search"), List.of(), "-E", "-n", "-w25");
+        return run(folder.resolve("search"), List.of(), "-E", "-n", "-w25", "-m1000000");
     }
 
     private String run(Path program, List<String> options, String... arguments) throws IOException, InterruptedException {
