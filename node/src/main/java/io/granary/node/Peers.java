@@ -53,7 +53,7 @@ final class Peers {
         source = new SourceAddress(configuration);
         source.watch(log);
         nodes = new NodeConnector(loops, source, surroundings.network(), base.tls(), configuration);
-        connector = new PrimaryConnector(loops, clients.registry(), nodes, clock);
+        connector = new PrimaryConnector(loops, clients.registry(), nodes, clock, configuration);
         formation = new ClusterFormation(cluster, () -> keyspace.size() != 0, nodes, configuration, clock, log, base.faults());
         agreement = new Agreement(
                 base.sharing(), clients.access().users(), clients.scripting(),

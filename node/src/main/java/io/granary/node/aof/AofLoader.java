@@ -293,6 +293,11 @@ final class AofLoader implements StreamFollower, LoadProgress {
     }
 
     @Override
+    public boolean takesRows() {
+        return true;
+    }
+
+    @Override
     public void applied(MemorySegment bytes, long from, long length, int database) {
         if (ofLog && replication != null) {
             replication.history().appendRaw(bytes, from, length, database);

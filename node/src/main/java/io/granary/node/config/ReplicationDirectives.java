@@ -6,6 +6,7 @@ import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.of;
 import static io.granary.node.config.Directive.optionalText;
 import static io.granary.node.config.Directive.port;
+import static io.granary.node.config.Directive.size;
 
 import java.util.List;
 
@@ -49,6 +50,9 @@ final class ReplicationDirectives {
             number("repl-throttle-lag", 0, Integer.MAX_VALUE, 100,
                     "Milliseconds that an advancing replica may be behind before its primary "
                             + "[slows the writers down](limits.md#replicas); 0 for never.").effective(),
+            size("parallel-apply-bytes", 0, 128 << 10, 32 << 10,
+                    "With several event loops, a replica in cluster mode applies so many bytes of waiting writes on several cores. "
+                            + "0 turns this off, and also lets one thread load snapshots.").effective().ofNode(),
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
                     "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,

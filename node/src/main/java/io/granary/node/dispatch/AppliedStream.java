@@ -10,4 +10,9 @@ public interface AppliedStream {
      * call must begin with that byte, which may have moved to another index.
      */
     int apply(MemorySegment in, int from, int to) throws StreamException;
+
+    /** How many bytes {@link #apply} should get at once if the socket has so many. */
+    default int wantedBytes() {
+        return 0;
+    }
 }

@@ -238,6 +238,19 @@ final class Execution {
         }
     }
 
+    /** As {@link #apply}, for a write to one slot while the log is not active. The caller serves blocked clients. */
+    void applyLocked(Caller caller, Unit unit, MisplacedWrites misplaced) {
+        long errors;
+        do {
+            errors = reply.errors();
+            long mark = replies.mark();
+            locked.begin();
+            locked.run(unit, time.nowMs());
+            finish(caller, unit, reply.errors() - errors, mark);
+        } while (hasToRepeat(caller, unit, misplaced, errors));
+        time.refresh();
+    }
+
     private boolean hasToRepeat(Caller caller, Unit unit, MisplacedWrites misplaced, long errorsBefore) {
         return !hasChanged() && misplaced.makesWay(unit, caller.database(), reply.errors() == errorsBefore ? null : reply.lastError());
     }

@@ -17,6 +17,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -31,10 +32,19 @@ import org.jspecify.annotations.Nullable;
  * snapshot at its start, sees data and an offset that belong together. The bytes of a unit stay in the caller's input until the
  * unit is complete, so the log of this node never ends in the middle of a transaction.
  *
+ * <p>Most units are {@link SlotWrites}. A row of them moves the offset once, and keeps the lock of {@link #OFFSET_STRIPE} until then.
+ *
  * <p>The replica refuses nothing, because the primary has already accepted the requests. If a request cannot be applied or
  * fails, the stream ends. If the replica skipped it, the data of the two nodes would silently differ.
  */
 public final class StreamApplication implements AppliedStream {
+
+    /** This stripe is locked while the data are ahead of the offset. It is the first, so a thread that wants all locks waits with none. */
+    static final int OFFSET_STRIPE = 0;
+
+    /** After this time a row of units ends, so that other threads get that lock. */
+    private static final long ROW_NANOS_MAX = 100_000;
+
     /** How many bytes of an invalid request the log shows. */
     private static final int SHOWN_BYTES = 128;
 
@@ -62,6 +72,9 @@ public final class StreamApplication implements AppliedStream {
     private final StreamFollower follower;
     private final MisplacedWrites misplaced;
     private final BitSet stripes = new BitSet();
+    private final SlotWrites writes;
+    /** For each request of the batch, the result of {@link SlotWrites#classify}. */
+    private int[] classes = {};
 
     /** The number of bytes of the unfinished unit that are already decoded, from its beginning. */
     private int decoded;
@@ -87,6 +100,23 @@ public final class StreamApplication implements AppliedStream {
         this.unfinished = unfinished;
         this.follower = follower;
         this.misplaced = new MisplacedWrites(keyspace, follower);
+        this.writes = new SlotWrites(execution, buffers, caller, follower, misplaced);
+    }
+
+    /** Lets the event loop of this object work for a {@link ParallelStream}. */
+    public StreamWorker worker() {
+        return new StreamWorker(services, writes);
+    }
+
+    /** Forgets the beginning of an incomplete request, and returns where it begins. The next bytes begin at {@code from}. */
+    int restartRequest(int from) {
+        decoder.reset();
+        return from + decoded;
+    }
+
+    /** Whether the next usual unit may run as {@link SlotWrites}. */
+    boolean takesSlotWrites() {
+        return follower.takesRows() && !caller.transaction().open() && missingDatabase == NONE;
     }
 
     @Override
@@ -105,13 +135,23 @@ public final class StreamApplication implements AppliedStream {
             if (batch.count() > 1 && caller.database() < keyspace.databases()) {
                 batch.prefetch(caller.database());
             }
-            for (int i = 0; i < batch.count(); i++) {
-                if (!caller.transaction().open()) {
-                    unit = batch.start(i);
-                }
-                take(in, unit, i);
-            }
+            classify(in);
             at = batch.decodedTo();
+            for (int i = 0; i < batch.count(); ) {
+                int end = takesSlotWrites() ? SlotWrites.endOfUnit(classes, i, batch.count()) : i;
+                if (end > batch.count() && i > 0 && last == RequestDecoder.Result.COMPLETE && at < to) {
+                    // the next batch may hold the whole transaction
+                    at = batch.start(i);
+                    batch.trim(i);
+                    break;
+                }
+                int next = end > i ? applyRow(in, i) : i;
+                if (next == i) {
+                    unit = caller.transaction().open() ? unit : batch.start(i);
+                    take(in, unit, next++);
+                }
+                i = next;
+            }
             if (!caller.transaction().open()) {
                 unit = at;
             }
@@ -126,6 +166,72 @@ public final class StreamApplication implements AppliedStream {
         buffers.worked(execution.time().lapNanos() - begunNanos);
         services.activity().note();
         return unit;
+    }
+
+    private void classify(MemorySegment in) {
+        classes = classes.length < batch.count() ? new int[batch.count()] : classes;
+        for (int i = 0; i < batch.count(); i++) {
+            Unit unit = batch.unit(i);
+            // inline requests and empty ones do not belong into the log
+            boolean regular = i == 0 ? getByte(in, batch.start(0)) == '*' : batch.start(i) == batch.end(i - 1);
+            classes[i] = regular ? SlotWrites.classify(unit.command(), unit.request(), unit.slot()) : SlotWrites.OTHER;
+        }
+    }
+
+    /** Applies the usual units from a request on, as long as their locks are free. Returns the index of the next request. */
+    private int applyRow(MemorySegment in, int first) throws StreamException {
+        StripeLock ofOffset = keyspace.stripe(OFFSET_STRIPE);
+        if (!ofOffset.tryLock()) {
+            return first;
+        }
+        int next = first;
+        try {
+            requireCurrent();
+            long beganNanos = execution.time().lapNanos();
+            while (next < batch.count() && !services.log().active() && execution.time().lapNanos() - beganNanos < ROW_NANOS_MAX) {
+                int end = SlotWrites.endOfUnit(classes, next, batch.count());
+                if (end == next || end > batch.count() || !applyUnit(next, end, ofOffset)) {
+                    break;
+                }
+                next = end;
+            }
+            return next;
+        } finally {
+            endRow(in, first, next, ofOffset);
+        }
+    }
+
+    private void endRow(MemorySegment in, int first, int end, StripeLock ofOffset) {
+        try {
+            if (end > first) {
+                caller.profile().called(batch.unit(end - 1).command());
+                follower.applied(in, batch.start(first), batch.end(end - 1) - batch.start(first), caller.database());
+            }
+        } finally {
+            ofOffset.unlock();
+        }
+    }
+
+    /** Returns false if another thread has the lock of the unit. */
+    private boolean applyUnit(int first, int end, StripeLock held) throws StreamException {
+        StripeLock lock = keyspace.lock(SlotWrites.slotOfUnit(classes, first));
+        if (lock != held && !lock.tryLock()) {
+            return false;
+        }
+        try {
+            for (int i = first; i < end; i++) {
+                writes.apply(batch.unit(i), lock);
+            }
+        } finally {
+            if (lock != held) {
+                lock.unlock();
+            }
+        }
+        StreamException failure = writes.takeFailure();
+        if (failure != null) {
+            throw failure;
+        }
+        return true;
     }
 
     private StreamException unreadable() {
@@ -178,9 +284,8 @@ public final class StreamApplication implements AppliedStream {
 
     private void trim(MemorySegment in, int start, int i, SlotSet slots) throws StreamException {
         stripes.set(0, keyspace.stripes());
-        lock(stripes);
+        lockForUnits(stripes);
         try {
-            requireCurrent();
             execution.reports().changed(SlotTrim.remove(keyspace, slots));
             follower.applied(in, start, batch.end(i) - start, caller.database());
         } finally {
@@ -189,8 +294,12 @@ public final class StreamApplication implements AppliedStream {
         execution.time().lap();
     }
 
+    private boolean isCurrent() {
+        return follower.current() && !services.condition().halted();
+    }
+
     private void requireCurrent() throws StreamException {
-        if (!follower.current() || services.condition().halted()) {
+        if (!isCurrent()) {
             throw StreamException.superseded();
         }
     }
@@ -294,9 +403,8 @@ public final class StreamApplication implements AppliedStream {
             call(unit);
         }
         chooseStripes(unit);
-        lock(stripes);
+        lockForUnits(stripes);
         try {
-            requireCurrent();
             if (!asks && !news && !waitsForDisk) {
                 call(unit);
             }
@@ -321,12 +429,19 @@ public final class StreamApplication implements AppliedStream {
                 && services.condition().writeQuorum() && (unit.request().is(3, "MIGRATING") || unit.request().is(3, "IMPORTING"));
     }
 
-    /** Takes locks. If a busy script holds one, the stream ends before this unit, and the replica asks for the unit again later. */
-    private void lock(BitSet stripes) throws StreamException {
+    /**
+     * Takes locks if the stream is still current. If a busy script holds one, the stream ends before the next unit, and the replica asks for
+     * this unit again later.
+     */
+    void lockForUnits(BitSet stripes) throws StreamException {
         try {
             keyspace.lock(stripes);
         } catch (HeldLongException _) {
             throw StreamException.postponed();
+        }
+        if (!isCurrent()) {
+            keyspace.unlock(stripes);
+            throw StreamException.superseded();
         }
     }
 
@@ -356,19 +471,13 @@ public final class StreamApplication implements AppliedStream {
         if (reply.errors() - misplaced.excusedErrors() == errors) {
             return;
         }
-        Command<NodeCall> command = unit.command();
         String error = reply.lastError();
-        if (error.equals(Errors.OUT_OF_MEMORY.text())) {
-            throw StreamException.diverged("there is no memory for what '" + command.name() + "' stores");
-        }
         if (storesOpenSlot(unit)) {
             throw StreamException.inapplicable(error);
         }
-        follower.erred(command.fullName(), error);
-        if (unit.has(CommandFlag.WRITE)) {
-            String reason = "'" + command.fullName() + "' has failed: " + error;
-            throw unit.isTransaction() || execution.hasChanged()
-                    ? StreamException.diverged(reason) : StreamException.inapplicable(reason);
+        if (unit.has(CommandFlag.WRITE) || error.equals(Errors.OUT_OF_MEMORY.text())) {
+            throw writes.failureOf(unit);
         }
+        follower.erred(unit.command().fullName(), error);
     }
 }

@@ -12,7 +12,7 @@ public interface StreamFollower {
     boolean current();
 
     /**
-     * Reports that a unit was applied: a request, or all requests from MULTI to EXEC. Its locks are still held.
+     * Reports that a unit was applied: a request, or all requests from MULTI to EXEC. No other thread has held all locks since.
      *
      * @param database the database that the stream has selected
      */
@@ -34,6 +34,11 @@ public interface StreamFollower {
      */
     default boolean admits(Command<?> command, int slot) {
         return true;
+    }
+
+    /** Whether {@link #applied} may report many units at once, and no write to a slot needs {@link #asks} or {@link #admits}. */
+    default boolean takesRows() {
+        return false;
     }
 
     /** Whether the stream may remove all keys of slots at once. */

@@ -46,6 +46,8 @@ public final class ReplicationSection implements InfoSection {
         ReplicaFigures figures = ReplicaFigures.of(replication);
         if (figures != null) {
             ofReplica(out, figures);
+            out.field("repl_parallel_usec", replication.parallelFigures().micros())
+                    .field("repl_assisted_commands", replication.parallelFigures().assistedCommands());
         }
         out.field("connected_slaves", standalone ? 0 : replicas.links().size());
         if (replicas.goodMatters()) {

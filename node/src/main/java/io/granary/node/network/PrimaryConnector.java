@@ -4,12 +4,21 @@ import io.granary.node.client.ClientProfile;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.InputBuffer;
+import io.granary.node.config.Configuration;
+import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.AppliedStream;
+import io.granary.node.dispatch.Dispatcher;
+import io.granary.node.dispatch.ParallelFigures;
+import io.granary.node.dispatch.ParallelStream;
+import io.granary.node.dispatch.StreamApplication;
 import io.granary.node.dispatch.StreamFollower;
+import io.granary.node.dispatch.StreamWorkers;
 import io.granary.node.system.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -22,9 +31,13 @@ public final class PrimaryConnector {
     private final ClientRegistry registry;
     private final NodeConnector nodes;
     private final Clock clock;
+    private final LongSetting parallelBytes;
+    private final ParallelFigures parallelFigures = new ParallelFigures();
 
     /** @param loops asked for when a connection is made */
-    public PrimaryConnector(Supplier<EventLoops> loops, ClientRegistry registry, NodeConnector nodes, Clock clock) {
+    public PrimaryConnector(
+            Supplier<EventLoops> loops, ClientRegistry registry, NodeConnector nodes, Clock clock, Configuration configuration) {
+        parallelBytes = configuration.number("parallel-apply-bytes");
         allLoops = loops;
         this.registry = registry;
         this.nodes = nodes;
@@ -48,8 +61,29 @@ public final class PrimaryConnector {
         channel.pipeline().addLast(session);
         session.followPrimary();
         registry.addPrimary(session);
-        return new PrimarySession(
-                session, loop.buffers(), new InputBuffer(channel.alloc()), loop.dispatcher().follow(session, follower));
+        return new PrimarySession(session, loop.buffers(), new InputBuffer(channel.alloc()), stream(session, follower));
+    }
+
+    /** In cluster mode, other event loops help to apply the stream. */
+    private AppliedStream stream(ClientSession session, StreamFollower follower) {
+        EventLoops loops = allLoops.get();
+        Dispatcher own = loops.dispatcher(session.channel().eventLoop());
+        StreamApplication serial = own.follow(session, follower);
+        if (!own.services().keyspace().clustered()) {
+            return serial;
+        }
+        StreamWorkers workers = new StreamWorkers(serial.worker());
+        for (EventExecutor other : loops.group()) {
+            if (!other.inEventLoop() && workers.count() < StreamWorkers.COUNT_MAX) {
+                workers.add(other, loops.dispatcher((EventLoop) other).follow(session, follower).worker());
+            }
+        }
+        return workers.count() == 1 ? serial
+                : new ParallelStream(own.services(), session, follower, serial, workers, parallelBytes::value, parallelFigures);
+    }
+
+    public ParallelFigures parallelFigures() {
+        return parallelFigures;
     }
 
     /**

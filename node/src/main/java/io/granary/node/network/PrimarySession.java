@@ -14,6 +14,9 @@ import java.lang.foreign.MemorySegment;
  */
 public final class PrimarySession {
 
+    /** After a shorter read, the socket is probably empty. */
+    private static final int LARGE_READ_BYTES = 8 * 1024;
+
     private final ClientSession session;
     private final LoopBuffers buffers;
     private final InputBuffer input;
@@ -29,6 +32,20 @@ public final class PrimarySession {
     /** Selects the database in which the stream goes on. */
     public void select(int database) {
         session.database(database);
+    }
+
+    /**
+     * Keeps the bytes of a large read if the stream wants more at once. Returns whether it has done so. Then the caller has to call
+     * {@link #read} before it waits for the socket, if need be without bytes.
+     */
+    public boolean gathers(ByteBuf bytes) {
+        int length = bytes.readableBytes();
+        if (length < LARGE_READ_BYTES || input.size() >= stream.wantedBytes() - length) {
+            return false;
+        }
+        int from = buffers.indexOf(bytes);
+        input.append(buffers.segmentOf(bytes), from, length);
+        return true;
     }
 
     /** Applies the units that are complete with these bytes, from their reader index on. The caller releases the buffer. */

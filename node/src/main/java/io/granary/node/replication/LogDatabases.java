@@ -50,6 +50,13 @@ public final class LogDatabases {
         }
     }
 
+    /** As {@link LogFeatures#appended}. */
+    void appended(long from, long to) {
+        if (lastUse.get() >= from) {
+            lastUse.accumulateAndGet(to - 1, Math::max);
+        }
+    }
+
     private void requireAll(int number) {
         Reader reader = fewest;
         if (reader.databases() <= number) {

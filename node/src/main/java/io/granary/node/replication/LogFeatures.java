@@ -53,6 +53,15 @@ public final class LogFeatures {
         }
     }
 
+    /** Several units of a stream were appended at once. If one of them has needed a level, it may have been the last one. */
+    void appended(long from, long to) {
+        for (int i = 0; i < lastUse.length(); i++) {
+            if (lastUse.get(i) >= from) {
+                lastUse.accumulateAndGet(i, to - 1, Math::max);
+            }
+        }
+    }
+
     private void requireAll(FeatureLevel level) {
         Reader reader = lowest;
         if (!reader.level().includes(level)) {

@@ -255,6 +255,18 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         }
     }
 
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        try {
+            if (stage == Stage.STREAM) {
+                Objects.requireNonNull(stream).applyGathered();
+            }
+        } catch (StreamException e) {
+            broken(e);
+        }
+        context.fireChannelReadComplete();
+    }
+
     private void take(ByteBuf in) throws StreamException {
         switch (stage) {
             case DIALOGUE, ANNOUNCEMENT -> takeLine(in);
@@ -265,7 +277,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
                 kept.writeBytes(in);
             }
             case STREAM -> {
-                Objects.requireNonNull(stream).apply(in);
+                Objects.requireNonNull(stream).receive(in);
                 in.skipBytes(in.readableBytes());
             }
             case OVER -> { }

@@ -33,6 +33,8 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private final PrimarySession session;
     /** Whether the primary has sent REPLCONF GETACK. */
     private boolean asked;
+    /** Whether the session keeps bytes that it has not tried to apply. */
+    private boolean gathered;
     /** The offset at the last REPLCONF GETACK. */
     private volatile long askedOffset;
     /** What the last acknowledgement has said about the disk, as the next field. */
@@ -49,11 +51,27 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         session.select(owner.streamDatabase());
     }
 
+    /** As {@link #apply}, but the bytes may wait for further reads, at most until {@link #applyGathered}. */
+    void receive(ByteBuf read) throws StreamException {
+        if (session.gathers(read)) {
+            gathered = true;
+        } else {
+            apply(read);
+        }
+    }
+
+    void applyGathered() throws StreamException {
+        if (gathered) {
+            apply(Unpooled.EMPTY_BUFFER);
+        }
+    }
+
     /**
      * Applies the bytes of one socket read. One acknowledgement answers all REPLCONF GETACK in it, because it contains the latest
      * offset.
      */
     void apply(ByteBuf read) throws StreamException {
+        gathered = false;
         try {
             session.read(read);
         } finally {
@@ -107,6 +125,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     @Override
     public boolean current() {
         return owner.current(link);
+    }
+
+    @Override
+    public boolean takesRows() {
+        return true;
     }
 
     @Override

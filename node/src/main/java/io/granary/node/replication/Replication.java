@@ -5,6 +5,7 @@ import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
+import io.granary.node.dispatch.ParallelFigures;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
@@ -183,6 +184,10 @@ public final class Replication implements AutoCloseable {
     /** @param name the cluster's name of this node; empty outside a cluster */
     public void nodeId(Supplier<String> name) {
         settings.nodeId(name);
+    }
+
+    public ParallelFigures parallelFigures() {
+        return connector.parallelFigures();
     }
 
     /** The number of requests in the stream that have caused an error. */

@@ -375,8 +375,8 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     /**
-     * Appends complete requests exactly as they came from the primary. Only one thread does so, and it still holds the locks of the
-     * slots that the requests have changed. So a thread that holds all locks finds data and log at the same point.
+     * Appends complete requests exactly as they came from the primary. Only one thread does so, and it has held the lock of a slot
+     * since they have run. So a thread that holds all locks finds data and log at the same point.
      *
      * @param databaseBehind the database that is selected in the primary's stream after these requests
      */
@@ -384,6 +384,10 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         lock.lock();
         try {
             blocks.append(bytes, from, length);
+            if (length > 0) {
+                features.appended(offset, blocks.end());
+                databases.appended(offset, blocks.end());
+            }
             database = databaseBehind;
             publish();
         } finally {

@@ -1,79 +1,100 @@
 package io.granary.node.snapshot;
 
-import io.granary.slots.keyspace.SlotStore;
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbException;
+import io.granary.resp.Segments;
 import io.granary.slots.packed.NativeBytes;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 
 /**
- * Collects some short keys with their values before they are added to a table. It first reads the places of all these keys in the
- * table. These reads do not depend on each other, so the processor waits for the memory once and not for each key. For one thread.
+ * Collects short keys of an RDB with their values before they are added to their tables. It first reads the places of some keys in the
+ * tables. These reads do not depend on each other, so the processor waits for the memory once and not for each key. For one thread at a time.
  */
 final class KeyBatch implements AutoCloseable {
 
-    private static final int KEYS_MAX = 32;
-    private static final int RECORD_BYTES_MAX = 1024;
+    private static final int PREFETCHED = 32;
+    private static final int RECORD_BYTES_MAX = 16 * 1024;
+    private static final int BYTES_OF_KEY = 128;
 
-    private final NativeBytes bytes = new NativeBytes();
-    private final SlotStore[] stores = new SlotStore[KEYS_MAX];
-    private final long[] hashes = new long[KEYS_MAX];
-    private final long[] offsets = new long[KEYS_MAX];
-    private final int[] keyLengths = new int[KEYS_MAX];
-    private final int[] valueLengths = new int[KEYS_MAX];
-    private final int[] kinds = new int[KEYS_MAX];
-    private final int[] accessClocks = new int[KEYS_MAX];
-    private final long[] expiries = new long[KEYS_MAX];
+    /** The size of a batch that stays in the fastest cache. */
+    static final int SMALL_BYTES = PREFETCHED * BYTES_OF_KEY;
+
+    private final int fullBytes;
+    private final ByteBuf buffer;
+    private final MemorySegment memory;
+    private final LoadedKey[] keys;
     private int count;
+    private int used;
+
     /** Stores the result of the reads, so that the compiler does not remove them. */
     private long touched;
 
-    interface Taker<E extends Exception> {
+    /** Adds keys to the data. Different threads may do so for different slots. */
+    interface Taker {
 
-        /** Takes a key. The value follows the key in memory. */
-        void take(
-                SlotStore store, long hash, MemorySegment memory, long key, int keyLength, int valueLength, int kind, int accessClock,
-                long expiryMs) throws E;
+        /** Sets the store and the hash. */
+        void locate(LoadedKey key, MemorySegment memory);
+
+        /** The value follows the name in memory. */
+        void take(LoadedKey key, MemorySegment memory) throws RdbException;
+    }
+
+    KeyBatch(int fullBytes) {
+        this.fullBytes = fullBytes;
+        buffer = Unpooled.directBuffer(fullBytes + RECORD_BYTES_MAX);
+        memory = MemorySegment.ofBuffer(buffer.nioBuffer(0, fullBytes + RECORD_BYTES_MAX));
+        keys = new LoadedKey[Math.ceilDiv(fullBytes, BYTES_OF_KEY)];
+        Arrays.setAll(keys, _ -> new LoadedKey());
     }
 
     /** Whether a key with its value is short enough for a batch. */
-    static boolean fits(long keyLength, long valueLength) {
-        return keyLength + valueLength <= RECORD_BYTES_MAX;
+    static boolean fits(RdbEntry entry) {
+        return !entry.value().isInParts() && entry.key().length() + entry.value().bytes().length() <= RECORD_BYTES_MAX;
     }
 
     boolean isFull() {
-        return count == KEYS_MAX;
+        return count == keys.length || used >= fullBytes;
     }
 
-    /** Copies a key and its value, both from offset 0 on. */
-    void add(
-            SlotStore store, long hash, MemorySegment key, int keyLength, MemorySegment value, int valueLength, int kind, int accessClock,
-            long expiryMs) {
-        stores[count] = store;
-        hashes[count] = hash;
-        offsets[count] = bytes.length();
-        keyLengths[count] = keyLength;
-        valueLengths[count] = valueLength;
-        kinds[count] = kind;
-        accessClocks[count] = accessClock;
-        expiries[count] = expiryMs;
-        bytes.append(key, 0, keyLength);
-        bytes.append(value, 0, valueLength);
-        count++;
+    /** Copies the name and the value of an entry. The caller describes it in the result. */
+    LoadedKey add(RdbEntry entry) {
+        LoadedKey key = keys[count++];
+        key.offset = used;
+        append(entry.key());
+        append(entry.value().bytes());
+        return key;
+    }
+
+    private void append(NativeBytes bytes) {
+        Segments.copy(bytes.segment(), 0, memory, used, bytes.length());
+        used += (int) bytes.length();
     }
 
     /** Passes all keys on in their order. */
-    <E extends Exception> void empty(Taker<E> taker) throws E {
-        long sum = 0;
-        for (int i = 0; i < count; i++) {
-            sum += stores[i].table().touchTable(hashes[i]);
-        }
-        touched = sum;
+    void empty(Taker taker) throws RdbException {
         int all = count;
         count = 0;
-        for (int i = 0; i < all; i++) {
-            taker.take(stores[i], hashes[i], bytes.segment(), offsets[i], keyLengths[i], valueLengths[i], kinds[i], accessClocks[i],
-                    expiries[i]);
+        used = 0;
+        for (int first = 0; first < all; first += PREFETCHED) {
+            pass(taker, first, Math.min(all, first + PREFETCHED));
         }
-        bytes.clear();
+    }
+
+    private void pass(Taker taker, int first, int end) throws RdbException {
+        for (int i = first; i < end; i++) {
+            taker.locate(keys[i], memory);
+        }
+        long sum = 0;
+        for (int i = first; i < end; i++) {
+            sum += keys[i].store.table().touchTable(keys[i].hash);
+        }
+        touched = sum;
+        for (int i = first; i < end; i++) {
+            taker.take(keys[i], memory);
+        }
     }
 
     long touched() {
@@ -82,6 +103,6 @@ final class KeyBatch implements AutoCloseable {
 
     @Override
     public void close() {
-        bytes.close();
+        buffer.release();
     }
 }

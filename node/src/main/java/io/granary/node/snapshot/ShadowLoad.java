@@ -1,6 +1,5 @@
 package io.granary.node.snapshot;
 
-import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.MisplacedKeys;
 import io.granary.persistence.rdb.ModuleNote;
@@ -10,14 +9,11 @@ import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.ValueType;
-import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
@@ -52,8 +48,6 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private final RdbFacts facts = new RdbFacts();
     private final FunctionStore.Loading functions;
     private final KeyDelay delay;
-    /** The expected number of keys per slot, for each database. */
-    private final long[] expected;
     private long expectedMax = EXPECTED_KEYS_MAX;
     private long keys;
     private long expired;
@@ -74,7 +68,6 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         this.onEnd = onEnd;
         keyspace = services.keyspace();
         shadow = keyspace.shadow();
-        expected = new long[keyspace.databases()];
         startedMs = services.clock().unixMs();
         policy = services.policy();
         limits = services.collectionLimits();
@@ -104,10 +97,9 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         bytesTotal = bytes == RdbReader.UNKNOWN_LENGTH ? 0 : bytes;
         source = new CountingChannel(channel);
         try (RdbReader reader = new RdbReader(source, bytes, services.sums(), keyspace.numbers()::hasInFile);
-                KeyBatch batch = new KeyBatch()) {
-            Filling filling = new Filling(reader, batch);
+                Filling filling = new Filling(reader)) {
             reader.read(filling);
-            filling.empty();
+            filling.lanes.settleAll();
             Optional.ofNullable(filling.misplaced.warning()).ifPresent(warnings);
             services.sourceVersion().accumulateAndGet(facts.sourceVersion(), Math::max);
             loaded = new LoadedRdb(
@@ -119,15 +111,20 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     }
 
     /** Adds the content of the RDB to the databases while it is read. */
-    private final class Filling implements RdbVisitor {
+    private final class Filling implements RdbVisitor, AutoCloseable {
 
         private final RdbReader reader;
-        private final KeyBatch batch;
         private final MisplacedKeys misplaced = new MisplacedKeys();
+        private final ShadowKeys stored = new ShadowKeys(keyspace, shadow, limits, misplaced);
+        private final LoadLanes lanes = new LoadLanes(services, stored);
 
-        Filling(RdbReader reader, KeyBatch batch) {
+        Filling(RdbReader reader) {
             this.reader = reader;
-            this.batch = batch;
+        }
+
+        @Override
+        public void close() {
+            lanes.close();
         }
 
         @Override
@@ -148,122 +145,36 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         private void add(RdbEntry entry) throws IOException {
             int database = keyspace.numbers().fromFile(entry.database());
             int slot = keyspace.numbers().slotOf(database, entry.key().segment(), 0, (int) entry.key().length());
-            SlotStore store = shadow.store(database, slot);
-            store.table().expect(expected[database]);
-            boolean suspect = MisplacedKeys.isSuspect(entry.value().type(), entry.expiryMs());
-            misplaced.next(slot, suspect);
-            if (suspect) {
-                renameIfMisplaced(store, entry.key());
-            }
-            var key = entry.key().segment();
-            int keyLength = (int) entry.key().length();
-            long hash = keyspace.hash(key, 0, keyLength);
-            store(store, hash, entry);
-            if (entry.isBlessed()) {
-                empty();
-                store.notes().bless(store.find(key, 0, keyLength, hash), true);
-            }
-        }
-
-        private void store(SlotStore store, long hash, RdbEntry entry) throws IOException {
-            var key = entry.key().segment();
-            int keyLength = (int) entry.key().length();
-            if (entry.value().isInParts() || ValueIntake.isLong(entry.value())) {
-                empty();
-                putParts(store, hash, entry);
-                return;
-            }
-            var value = entry.value().bytes().segment();
-            long valueLength = entry.value().bytes().length();
-            int kind = DataTypes.KINDS.kindOf(entry.value().type(), entry.value().form(), value, 0, valueLength, limits);
-            if (KeyBatch.fits(keyLength, valueLength)) {
-                batch.add(store, hash, key, keyLength, value, (int) valueLength, kind, accessClock(store, entry), entry.expiryMs());
-                if (batch.isFull()) {
-                    empty();
-                }
+            misplaced.next(slot, MisplacedKeys.isSuspect(entry.value().type(), entry.expiryMs()));
+            if (KeyBatch.fits(entry)) {
+                describe(lanes.batch(slot).add(entry), entry, database, slot);
             } else {
-                empty();
-                put(store, hash, key, 0, keyLength, value, 0, valueLength, kind, accessClock(store, entry), entry.expiryMs());
+                LoadedKey key = new LoadedKey();
+                describe(key, entry, database, slot);
+                lanes.settle(slot);
+                stored.takeLarge(key, entry);
             }
         }
 
-        void empty() throws RdbException {
-            batch.empty((store, hash, memory, key, keyLength, valueLength, kind, accessClock, expiryMs) -> put(
-                    store, hash, memory, key, keyLength, memory, key + keyLength, valueLength, kind, accessClock, expiryMs));
-        }
-
-        private void put(
-                SlotStore store, long hash, MemorySegment key, long keyOffset, int keyLength, MemorySegment value, long valueOffset,
-                long valueLength, int kind, int accessClock, long expiryMs) throws RdbException {
-            freeName(store, key, keyOffset, keyLength, hash);
-            try {
-                store.accessClock(DataTypes.KINDS.insert(
-                        store, key, keyOffset, keyLength, hash, value, valueOffset, valueLength, kind, expiryMs), accessClock);
-            } catch (CommandException _) {
-                throw new RdbException("a " + ValueType.ofKind(kind).text() + " is damaged", reader.position());
-            }
-        }
-
-        private void putParts(SlotStore store, long hash, RdbEntry entry) throws IOException {
-            MemorySegment key = entry.key().segment();
-            int keyLength = (int) entry.key().length();
-            freeName(store, key, 0, keyLength, hash);
-            try {
-                store.accessClock(ValueIntake.insert(store, key, 0, keyLength, hash, entry.value(), limits, entry.expiryMs()),
-                        accessClock(store, entry));
-            } catch (CommandException _) {
-                throw new RdbException("a " + entry.value().type().text() + " is damaged", reader.position());
-            }
-        }
-
-        /** Gives a suspect key another name, if the real key is already loaded. */
-        private void renameIfMisplaced(SlotStore store, NativeBytes key) throws RdbException {
-            empty();
-            long first = store.find(key.segment(), 0, (int) key.length());
-            if (first != SlotStore.NONE && !(isSuspect(store, first) && misplaced.isSecondReal())) {
-                MemorySegment name = newName(store, first);
-                key.clear();
-                key.append(name, 0, name.byteSize());
-            }
-        }
-
-        /**
-         * Renames an earlier key of the same name. In a cluster it may have any type: up to release 0.3.0, a node has also stored the keys
-         * of a command over several slots in slot 0, if the command came from an append-only file.
-         */
-        private void freeName(SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash) throws RdbException {
-            long first = store.find(key, keyOffset, keyLength, hash);
-            if (first == SlotStore.NONE) {
-                return;
-            }
-            if (!isSuspect(store, first) && !keyspace.numbers().areDistributed(store.database())) {
-                throw new RdbException(
-                        "this RDB holds a key of database " + keyspace.numbers().forClients(store.database()) + " twice", reader.position());
-            }
-            MemorySegment name = newName(store, first);
-            int length = (int) name.byteSize();
-            long moved = store.move(store, first, name, 0, length, keyspace.hash(name, 0, length), store.expiry(first));
-            store.accessClock(moved, store.accessClock(first));
-            store.remove(first, hash);
-        }
-
-        private static boolean isSuspect(SlotStore store, long record) {
-            return MisplacedKeys.isSuspect(ValueType.of(store.type(record)), store.expiry(record));
-        }
-
-        private MemorySegment newName(SlotStore store, long record) {
-            byte[] name;
-            do {
-                name = misplaced.newName(store.key(record));
-            } while (store.find(name) != SlotStore.NONE);
-            return Layouts.nativeCopy(name).asSlice(0, name.length);
+        private void describe(LoadedKey key, RdbEntry entry, int database, int slot) {
+            key.length = (int) entry.key().length();
+            key.valueLength = (int) entry.value().bytes().length();
+            key.database = database;
+            key.slot = slot;
+            key.type = entry.value().type();
+            key.form = entry.value().form();
+            key.expiryMs = entry.expiryMs();
+            key.accessClock = accessClock(database, entry);
+            key.blessed = entry.isBlessed();
+            key.real = !MisplacedKeys.isSuspect(key.type, key.expiryMs) || misplaced.isSecondReal();
+            key.position = reader.position();
         }
 
         @Override
         public void sizes(int number, long count, long expiring) {
             int database = keyspace.numbers().fromFile(number);
             // a node that owns only some of the slots has more keys in each of them; their tables grow from there
-            expected[database] = Math.min(count, expectedMax) / (keyspace.numbers().areDistributed(database) ? keyspace.slots() : 1);
+            stored.expect(database, Math.min(count, expectedMax) / (keyspace.numbers().areDistributed(database) ? keyspace.slots() : 1));
         }
 
         @Override
@@ -289,7 +200,6 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         @Override
         public void auxiliary(String name, NativeBytes value) throws IOException {
             if (name.equals(LimitField.NAME)) {
-                empty();
                 limit(LimitField.of(value), value);
             } else {
                 facts.add(name, value);
@@ -297,7 +207,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         }
 
         /** The key may be missing if another program has written the RDB. */
-        private void limit(@Nullable LimitField field, NativeBytes value) {
+        private void limit(@Nullable LimitField field, NativeBytes value) throws RdbException {
             if (field == null || !keyspace.numbers().hasInFile(field.database())) {
                 return;
             }
@@ -305,7 +215,9 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             MemorySegment key = value.segment();
             long offset = field.keyOffset();
             int length = (int) (value.length() - offset);
-            SlotStore store = shadow.store(database, keyspace.numbers().slotOf(database, key, offset, length));
+            int slot = keyspace.numbers().slotOf(database, key, offset, length);
+            lanes.settle(slot);
+            SlotStore store = shadow.store(database, slot);
             long record = store.find(key, offset, length, keyspace.hash(key, offset, length));
             if (record != SlotStore.NONE) {
                 store.notes().limit(record, field.limit());
@@ -314,9 +226,8 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     }
 
     /** The access clock of a loaded key. If the RDB was written with the same kind of eviction policy, the key keeps its age. */
-    private int accessClock(SlotStore store, RdbEntry entry) {
-        EvictionPolicy ofKey = keyspace.groups().policy(
-                store.database(), entry.key().segment(), 0, (int) entry.key().length(), policy);
+    private int accessClock(int database, RdbEntry entry) {
+        EvictionPolicy ofKey = keyspace.groups().policy(database, entry.key().segment(), 0, (int) entry.key().length(), policy);
         if (ofKey.countsFrequency()) {
             return entry.frequency() == RdbEntry.NONE
                     ? AccessClock.lfu(startedMs) : AccessClock.lfu(startedMs, entry.frequency());

@@ -29,6 +29,8 @@ public final class SnapshotServices {
     private final LongSetting decayMinutes;
     private final LongSetting saveDelay;
     private final LongSetting loadDelay;
+    private final LongSetting loops;
+    private final LongSetting parallelBytes;
     private final Demand demand;
     private final AtomicLong sourceVersion;
     private final CollectionSettings collections;
@@ -57,6 +59,8 @@ public final class SnapshotServices {
         decayMinutes = configuration.number("lfu-decay-time");
         saveDelay = configuration.number("rdb-key-save-delay");
         loadDelay = configuration.number("key-load-delay");
+        loops = configuration.number("io-threads");
+        parallelBytes = configuration.number("parallel-apply-bytes");
     }
 
     Keyspace keyspace() {
@@ -121,6 +125,14 @@ public final class SnapshotServices {
     /** Creates a pace for work that begins now. */
     Pace pace(Pace.Purpose purpose) {
         return new Pace(clock, demand, LockSupport::parkNanos, purpose);
+    }
+
+    int loops() {
+        return loops.intValue();
+    }
+
+    int parallelBytes() {
+        return parallelBytes.intValue();
     }
 
     KeyDelay saveDelay() {

@@ -24,7 +24,7 @@ public final class ValueIntake {
     private ValueIntake() {}
 
     /** Whether a value was read as a whole, and should not be in memory twice. */
-    static boolean isLong(RdbValue value) {
+    private static boolean isLong(RdbValue value) {
         return value.bytes().length() > COPIED_BYTES_MAX && (value.type() == ValueType.STRING || value.type() == ValueType.STREAM
                 || DataTypes.KINDS.of(value.type()) instanceof ByteKind);
     }

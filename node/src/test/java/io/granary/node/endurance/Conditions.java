@@ -30,9 +30,10 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
             List.of("--aof-use-rdb-preamble", "yes", "no"),
             List.of("--auto-aof-rewrite-min-size", "8kb", "64mb"),
             List.of("--cluster-require-full-coverage", "yes", "no"));
-    /** These let a few keys behave as many do: snapshots take time, and compaction has work. */
+    /** These let a few keys behave as many do: snapshots take time, several threads apply and load, and compaction has work. */
     private static final List<List<String>> SCALES = List.of(
             List.of("--rdb-key-save-delay", "0", "500", "2000", "2000"),
+            List.of("--parallel-apply-bytes", "1", "200", "32kb"),
             List.of("--key-load-delay", "0", "0", "300"),
             List.of("--active-defrag-ignore-bytes", "1", "1", "4mb"),
             List.of("--active-defrag-max-scan-fields", "10", "1000"));

@@ -15,6 +15,17 @@ class LogFeaturesTest {
     private final LogFeatures features = new LogFeatures();
 
     @Test
+    void anOlderReplicaCannotContinueInsideARowOfUnitsWithANewerOne() {
+        LogFeatures ofStream = new LogFeatures();
+        ofStream.use(FeatureLevel.LATEST, true, 100);
+        ofStream.appended(100, 500);
+        ofStream.appended(500, 900);
+
+        assertThat(ofStream.readable(FeatureLevel.BASE, 301)).isFalse();
+        assertThat(ofStream.readable(FeatureLevel.BASE, 501)).isTrue();
+    }
+
+    @Test
     void aCommandThatAReplicaDoesNotKnowIsRefused() {
         features.use(FeatureLevel.LATEST, false, 10);
         features.lowest(OLD);

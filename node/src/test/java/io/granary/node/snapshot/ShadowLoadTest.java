@@ -56,6 +56,33 @@ class ShadowLoadTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void severalThreadsLoadAllKeysOrNone(boolean clustered) throws IOException {
+        try (Data source = new Data(clustered); Data data = new Data(clustered, "--io-threads", "4", "--parallel-apply-bytes", "200")) {
+            fill(source, 1, 5000);
+            for (int i = 0; i < 20; i++) {
+                source.put(0, "long" + i, "x".repeat(20_000), Data.NO_EXPIRY);
+            }
+            byte[] rdb = source.rdb();
+            for (int length = 1000; length < rdb.length; length *= 2) {
+                refused(data, Arrays.copyOf(rdb, length), "the first " + length + " bytes");
+                assertThat(data.usedBytes()).isZero();
+            }
+            data.load(rdb);
+            assertThat(data.content()).isEqualTo(source.content());
+        }
+    }
+
+    @Test
+    void theErrorOfAnotherThreadEndsTheLoad() {
+        try (Data data = new Data(false, "--io-threads", "2", "--parallel-apply-bytes", "1")) {
+            byte[] rdb = "REDIS0003\0\1a\1v\0\1a\1v\0\1b\1v\377".getBytes(StandardCharsets.ISO_8859_1);
+            assertThatThrownBy(() -> data.load(rdb)).isInstanceOf(RdbException.class).hasMessageContaining("twice");
+            assertThat(data.usedBytes()).isZero();
+        }
+    }
+
     /** Tests an RDB that is cut at every position, and an RDB with each single bit flipped. */
     @Test
     void aBrokenOneLeavesTheOldDataAndNothingElse() throws IOException {

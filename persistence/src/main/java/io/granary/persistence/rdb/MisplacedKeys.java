@@ -81,8 +81,8 @@ public final class MisplacedKeys {
         return other.slot < slot && (firstKeys[slot] < other.number || sourceSlots.get(other.slot));
     }
 
-    /** A name in the same slot for a misplaced key. Each call returns another one. */
-    public byte[] newName(byte[] key) {
+    /** A name in the same slot for a misplaced key. Each call returns another one. From any thread. */
+    public synchronized byte[] newName(byte[] key) {
         tags = tags == null ? new SlotTags() : tags;
         renamed++;
         byte[] prefix = (PREFIX + "{" + tags.of(Slot.of(key)) + "}:" + renamed + ":").getBytes(StandardCharsets.US_ASCII);

@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.resp.Segments;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
@@ -141,7 +142,7 @@ final class RdbInput implements AutoCloseable {
         if (at == end) {
             refill();
         }
-        return buffer.get(BYTE, at++) & 0xFF;
+        return Segments.getByte(buffer, at++) & 0xFF;
     }
 
     int littleEndianInt() throws IOException {
@@ -150,6 +151,10 @@ final class RdbInput implements AutoCloseable {
     }
 
     long littleEndianLong() throws IOException {
+        if (end - at >= Long.BYTES) {
+            at += Long.BYTES;
+            return Segments.getLong(buffer, at - Long.BYTES);
+        }
         bytes(word, Long.BYTES);
         return word.get(LONG, 0);
     }

@@ -1,9 +1,9 @@
 package io.granary.slots.keyspace;
 
 /**
- * A second set of databases that can replace the databases of a keyspace. Only the thread that fills it can see it.
+ * A second set of databases that can replace the databases of a keyspace. Only the threads that fill it can see it.
  *
- * <p>Its records lie in the keyspace's memory and count as used memory. No lock guards them, because only one thread uses them.
+ * <p>Its records lie in the keyspace's memory and count as used memory. No lock guards them, because only one thread uses each slot.
  * Expiry, eviction, scans and snapshots ignore them.
  */
 public final class Shadow {

@@ -32,6 +32,9 @@ public final class StripeLock {
     /** The longest wait of {@link #lockUnlessBusy}. Usual commands take far less time. */
     private static final long BUSY_NANOS = 200_000;
 
+    /** The owner of a lock between two threads. */
+    private static final long NO_THREAD = -1;
+
     private static final VarHandle OWNER;
     private static final VarHandle PARKED;
     private static final VarHandle HOLD;
@@ -258,6 +261,19 @@ public final class StripeLock {
                 thread.interrupt();
             }
         }
+    }
+
+    /**
+     * Makes this thread the owner, without a moment in which the lock is free. The last owner has taken the lock once, has agreed, and does
+     * not use it any more.
+     */
+    public void takeOver() {
+        OWNER.setRelease(this, Thread.currentThread().threadId());
+    }
+
+    /** Gives the lock up without freeing it. Another thread will {@link #takeOver}. */
+    public void passOn() {
+        OWNER.setRelease(this, NO_THREAD);
     }
 
     public void unlock() {
