@@ -242,13 +242,15 @@ public final class PubSub {
         for (Topic pattern : matching) {
             receivers += pattern.post(message);
         }
-        RelayQueue relayAsleep = others != null && others.add(message) ? others : null;
+        RelayQueue.Wake wake = others == null ? RelayQueue.Wake.NOT : others.add(message);
         DeliveryQueue asleep = backlog.takeAsleep();
         lock.unlock();
         message.release();
-        if (relayed != null && relayAsleep != null) {
+        if (others != null && wake == RelayQueue.Wake.NOW) {
+            others.wake();
+        } else if (others != null && relayed != null && wake == RelayQueue.Wake.LATER) {
             // The bus is woken once for all clients that this event loop serves in its turn.
-            relayed.channel().eventLoop().execute(relayAsleep::wake);
+            relayed.channel().eventLoop().execute(others::wake);
         }
         if (asleep != null) {
             asleep.wake();

@@ -12,13 +12,16 @@ import java.util.List;
 final class RelayQueue implements Runnable {
 
     private static final int SENT_AT_ONCE = 256;
+    /** Up to so many bytes of messages wait until the event loop of their publisher has served its other clients. */
+    private static final long GATHERED_BYTES = 64 * 1024;
 
     private final Relay relay;
     private final SpinLock lock;
     private final DeliveryBacklog backlog;
 
-    /** Guarded by the lock, like the next two fields. */
+    /** Guarded by the lock, like the next three fields. */
     private List<Message> filling = new ArrayList<>();
+    private long fillingBytes;
     private boolean awake;
     private boolean dropped;
 
@@ -36,8 +39,11 @@ final class RelayQueue implements Runnable {
         return relay.hasReceivers();
     }
 
-    /** Adds a message. Returns whether the caller has to call {@link #wake} afterwards. The lock is held. */
-    boolean add(Message message) {
+    /** What the caller of {@link #add} has to do. */
+    enum Wake { NOT, LATER, NOW }
+
+    /** Adds a message. Returns when the caller has to call {@link #wake}. The lock is held. */
+    Wake add(Message message) {
         if (backlog.isFull()) {
             dropped = true;
         } else {
@@ -45,14 +51,19 @@ final class RelayQueue implements Runnable {
             backlog.add(message.cost());
             filling.add(message);
         }
-        boolean asleep = !awake;
-        awake = true;
-        return asleep;
+        fillingBytes += message.cost();
+        return awake ? Wake.NOT : fillingBytes <= GATHERED_BYTES ? Wake.LATER : Wake.NOW;
     }
 
     /** Has what was added sent soon. */
     void wake() {
-        relay.execute(this);
+        lock.lock();
+        boolean needed = !awake && fillingBytes > 0;
+        awake |= needed;
+        lock.unlock();
+        if (needed) {
+            relay.execute(this);
+        }
     }
 
     @Override
@@ -85,6 +96,7 @@ final class RelayQueue implements Runnable {
         sending = filling;
         boolean some = dropped;
         filling = new ArrayList<>();
+        fillingBytes = 0;
         dropped = false;
         awake = false;
         lock.unlock();
