@@ -1,7 +1,9 @@
 package io.granary.resp;
 
+import static io.granary.resp.Segments.getByte;
+import static io.granary.resp.Segments.setByte;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * Splits an inline request into its arguments as a shell does. The unquoted arguments are written to separate memory of the
@@ -14,8 +16,6 @@ import java.lang.foreign.ValueLayout;
  * <p>Source: {@code sdssplitargs} of Valkey.
  */
 final class InlineSplitter {
-
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
 
     private final MemorySegment in;
     private final int end;
@@ -111,13 +111,13 @@ final class InlineSplitter {
     }
 
     private void take(int b, int length) {
-        target.set(BYTE, written++, (byte) b);
+        setByte(target, written++, (byte) b);
         read += length;
     }
 
     /** The byte at this distance from the present one; 0 at the end of the line. */
     private int peek(int ahead) {
-        return read + ahead < end ? in.get(BYTE, read + (long) ahead) & 0xFF : 0;
+        return read + ahead < end ? getByte(in, read + (long) ahead) & 0xFF : 0;
     }
 
     private static int unescaped(int b) {

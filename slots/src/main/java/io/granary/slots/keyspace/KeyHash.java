@@ -21,7 +21,6 @@ import java.lang.foreign.MemorySegment;
  * have to pass all the full buckets.
  */
 public final class KeyHash implements FieldHash {
-
     private static final long ODD_BITS_0 = 0x2d358dccaa6c78a5L;
     private static final long ODD_BITS_1 = 0x8bb84b93962eacc9L;
 

@@ -1,6 +1,6 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
 
 import io.granary.slots.memory.Heap;
 import java.lang.foreign.MemorySegment;
@@ -17,7 +17,6 @@ import java.util.random.RandomGenerator;
  * once, even if the table grows or shrinks meanwhile.
  */
 public final class SlotTable extends GrowingTable {
-
     private static final long NOWHERE = -1;
     private static final int SAMPLE_BUCKETS = 4096;
     private static final int RANDOM_TRIES = 256;
@@ -46,8 +45,8 @@ public final class SlotTable extends GrowingTable {
         long index = home(position(hash), count);
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
-            long lastWord = m.get(LONG, bucket + Bucket.LAST_TAGS);
-            long matches = Bucket.zeroBytes(m.get(LONG, bucket + Bucket.FIRST_TAGS) ^ pattern);
+            long lastWord = getLong(m, bucket + Bucket.LAST_TAGS);
+            long matches = Bucket.zeroBytes(getLong(m, bucket + Bucket.FIRST_TAGS) ^ pattern);
             for (; matches != 0; matches &= matches - 1) {
                 long record = record(bucket, Long.numberOfTrailingZeros(matches) >>> 3);
                 if (RecordLayout.keyEquals(m, record, key, offset, length)) {
@@ -90,8 +89,8 @@ public final class SlotTable extends GrowingTable {
         long index = home(position(hash), count);
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
-            long matches = Bucket.zeroBytes(memory.get(LONG, bucket + Bucket.FIRST_TAGS) ^ pattern);
-            long lastMatches = Bucket.zeroTags(memory.get(LONG, bucket + Bucket.LAST_TAGS) ^ pattern);
+            long matches = Bucket.zeroBytes(getLong(memory, bucket + Bucket.FIRST_TAGS) ^ pattern);
+            long lastMatches = Bucket.zeroTags(getLong(memory, bucket + Bucket.LAST_TAGS) ^ pattern);
             for (int bits = Bucket.bits(matches, lastMatches); bits != 0; bits &= bits - 1) {
                 int entry = Integer.numberOfTrailingZeros(bits);
                 if (record(bucket, entry) == record) {
@@ -298,7 +297,7 @@ public final class SlotTable extends GrowingTable {
      */
     public long touchTable(long hash) {
         long bucket = bucketToTouch(hash);
-        return memory.get(LONG, bucket + Bucket.LAST_TAGS) + memory.get(LONG, bucket + Bucket.BYTES + Bucket.LAST_TAGS);
+        return getLong(memory, bucket + Bucket.LAST_TAGS) + getLong(memory, bucket + Bucket.BYTES + Bucket.LAST_TAGS);
     }
 
     /** The home bucket of a hash, or the beginning of the region if the table has just moved. */
@@ -328,7 +327,7 @@ public final class SlotTable extends GrowingTable {
             long line = first + (i << Bucket.LOG);
             for (int entry = 0; entry < entriesOfBucket() && line <= lastTouchable; entry++) {
                 long record = record(line, entry);
-                sum += record <= lastTouchable ? m.get(LONG, record) + m.get(LONG, record + Bucket.BYTES) : 0;
+                sum += record <= lastTouchable ? getLong(m, record) + getLong(m, record + Bucket.BYTES) : 0;
             }
         }
         return sum;

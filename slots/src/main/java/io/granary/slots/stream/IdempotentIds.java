@@ -1,7 +1,9 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
+import io.granary.resp.Segments;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
@@ -28,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The numbers of added IDs and of duplicates are statistics of this node. They are neither saved nor replicated.
  */
 final class IdempotentIds {
-
     static final long DEFAULT_SECONDS = 100;
     static final long DEFAULT_MAXIMUM = 100;
 
@@ -66,12 +67,12 @@ final class IdempotentIds {
 
     /** How long an idempotent ID is kept. */
     long seconds() {
-        return arePresent() ? memory.get(LONG, tree.offset()) : DEFAULT_SECONDS;
+        return arePresent() ? getLong(memory, tree.offset()) : DEFAULT_SECONDS;
     }
 
     /** How many idempotent IDs a producer has at most. */
     long maximum() {
-        return arePresent() ? memory.get(LONG, tree.offset() + Long.BYTES) : DEFAULT_MAXIMUM;
+        return arePresent() ? getLong(memory, tree.offset() + Long.BYTES) : DEFAULT_MAXIMUM;
     }
 
     /** Changes the settings. If they differ from the present ones, all idempotent IDs are forgotten. Returns whether they differ. */
@@ -88,21 +89,21 @@ final class IdempotentIds {
 
     private void write(long seconds, long maximum, long added, long duplicates) {
         long at = tree.makeRoom(NumberedNames.STREAM, SETTINGS, 0, 0, DUPLICATES_AT + Long.BYTES);
-        memory.set(LONG, at, seconds);
-        memory.set(LONG, at + Long.BYTES, maximum);
-        memory.set(LONG, at + ADDED_AT, added);
-        memory.set(LONG, at + DUPLICATES_AT, duplicates);
+        setLong(memory, at, seconds);
+        setLong(memory, at + Long.BYTES, maximum);
+        setLong(memory, at + ADDED_AT, added);
+        setLong(memory, at + DUPLICATES_AT, duplicates);
         stream.tree().idempotent();
     }
 
     /** How many idempotent IDs this node has added or loaded. */
     long added() {
-        return arePresent() ? memory.get(LONG, tree.offset() + ADDED_AT) : 0;
+        return arePresent() ? getLong(memory, tree.offset() + ADDED_AT) : 0;
     }
 
     /** How many repeated entries this node has recognized. */
     long duplicates() {
-        return arePresent() ? memory.get(LONG, tree.offset() + DUPLICATES_AT) : 0;
+        return arePresent() ? getLong(memory, tree.offset() + DUPLICATES_AT) : 0;
     }
 
     void countDuplicate() {
@@ -151,7 +152,7 @@ final class IdempotentIds {
     void forEach(int producer, Visitor visitor) {
         for (boolean more = seekOrder(producer, 0); more; ) {
             long order = tree.ms();
-            if (!tree.find(producer, IDS, memory.get(LONG, tree.offset()), order)) {
+            if (!tree.find(producer, IDS, getLong(memory, tree.offset()), order)) {
                 throw new IllegalStateException("an idempotent ID is missing");
             }
             visitor.visit(memory, tree.offset() + ENTRY_BYTES, tree.length() - ENTRY_BYTES, entry());
@@ -164,7 +165,7 @@ final class IdempotentIds {
     }
 
     private StreamId entry() {
-        return new StreamId(memory.get(LONG, tree.offset()), memory.get(LONG, tree.offset() + Long.BYTES));
+        return new StreamId(getLong(memory, tree.offset()), getLong(memory, tree.offset() + Long.BYTES));
     }
 
     /** The entry with an idempotent ID, or null if the producer has not used the ID, or too long ago. */
@@ -205,15 +206,15 @@ final class IdempotentIds {
         if (find(number, id, idOffset, idLength)) {
             removeFound(number);
         }
-        long order = memory.get(LONG, names.factsToChange(number));
-        memory.set(LONG, names.factsToChange(number), order + 1);
+        long order = getLong(memory, names.factsToChange(number));
+        setLong(memory, names.factsToChange(number), order + 1);
         long hash = tree.hash(id, idOffset, idLength);
         long at = tree.makeRoom(number, IDS, hash, order, ENTRY_BYTES + idLength);
-        memory.set(LONG, at, entry.ms());
-        memory.set(LONG, at + Long.BYTES, entry.sequence());
-        Layouts.copy(id, idOffset, memory, at + ENTRY_BYTES, idLength);
+        setLong(memory, at, entry.ms());
+        setLong(memory, at + Long.BYTES, entry.sequence());
+        Segments.copy(id, idOffset, memory, at + ENTRY_BYTES, idLength);
         try {
-            memory.set(LONG, tree.makeRoom(number, ORDER, order, 0, Long.BYTES), hash);
+            setLong(memory, tree.makeRoom(number, ORDER, order, 0, Long.BYTES), hash);
         } catch (MemoryExhaustedException full) {
             if (tree.find(number, IDS, hash, order)) {
                 tree.remove();
@@ -240,7 +241,7 @@ final class IdempotentIds {
             return false;
         }
         long order = tree.ms();
-        long hash = memory.get(LONG, tree.offset());
+        long hash = getLong(memory, tree.offset());
         tree.remove();
         if (tree.find(producer, IDS, hash, order)) {
             tree.remove();
@@ -256,7 +257,7 @@ final class IdempotentIds {
 
     /** Whether the ID that {@link #seekOrder} has found is too old. */
     private boolean isFoundOld(int producer, long nowMs) {
-        return tree.find(producer, IDS, memory.get(LONG, tree.offset()), tree.ms()) && isOld(entry(), nowMs);
+        return tree.find(producer, IDS, getLong(memory, tree.offset()), tree.ms()) && isOld(entry(), nowMs);
     }
 
     /** Examines the producer whose name follows in the tree, and removes it if it has no idempotent IDs any more. */

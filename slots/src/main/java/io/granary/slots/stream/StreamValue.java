@@ -1,6 +1,7 @@
 package io.granary.slots.stream;
 
-import static io.granary.slots.memory.Layouts.LONG;
+import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.setLong;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.CollectionLimits;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * deleted.
  */
 public final class StreamValue {
-
     /** The key of the greatest deleted ID in {@link #groups}. The groups use other keys. */
     static final int MAX_DELETED = 0;
 
@@ -120,15 +120,15 @@ public final class StreamValue {
         if (!facts.find(MAX_DELETED, 0, 0, 0)) {
             return StreamId.MIN;
         }
-        return new StreamId(facts.memory().get(LONG, facts.offset()), facts.memory().get(LONG, facts.offset() + Long.BYTES));
+        return new StreamId(getLong(facts.memory(), facts.offset()), getLong(facts.memory(), facts.offset() + Long.BYTES));
     }
 
     void maxDeletedId(StreamId id) {
         if (!id.equals(maxDeletedId())) {
             KeyedTree facts = groups();
             long at = facts.makeRoom(MAX_DELETED, 0, 0, 0, ID_BYTES);
-            facts.memory().set(LONG, at, id.ms());
-            facts.memory().set(LONG, at + Long.BYTES, id.sequence());
+            setLong(facts.memory(), at, id.ms());
+            setLong(facts.memory(), at + Long.BYTES, id.sequence());
         }
     }
 

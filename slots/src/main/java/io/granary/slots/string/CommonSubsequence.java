@@ -20,7 +20,6 @@ import java.util.List;
  * <p>Source for the walk, whose choice decides between sequences of the same length: lcsCommand in Redis's t_string.c.
  */
 final class CommonSubsequence {
-
     /** A text in native memory. */
     record Text(MemorySegment memory, long offset, long length) {
 
