@@ -151,8 +151,8 @@ class ConfigAgainstRedisTest {
             values.retainAll(Set.of("yes", "no", "", "1", "50 99.999 0.1234567"));
         }
         if (name.equals("notify-keyspace-events")) {
-            // redis-server 7.0 does not have the classes a and o
-            values.removeAll(Set.of("nan", "no"));
+            // redis-server 7.0 does not have the classes a, o and c
+            values.removeAll(Set.of("nan", "no", "hostname", "allchannels"));
         }
         for (String value : values) {
             String theirs = set(redis, name, value).replace(", warning", ", warning, nothing");
