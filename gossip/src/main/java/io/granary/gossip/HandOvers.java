@@ -18,6 +18,11 @@ public record HandOvers(List<Grant> grants, List<Import> imports, SlotSet frozen
     /** The first word of an error that says that this node will never claim the slots for this job. */
     public static final String NO_CLAIM = "NOCLAIM";
 
+    /** The reasons for a refusal that pass. Nothing was granted then, and the step may be repeated. */
+    public static final String NO_MAJORITY = "no majority of masters has answered";
+    public static final String OTHER_IS_OPEN = "another hand-over is open";
+    public static final String EPOCH_TOO_LOW = "the epoch of the target is not greater than that of the source";
+
     public HandOvers {
         grants = List.copyOf(grants);
         imports = List.copyOf(imports);

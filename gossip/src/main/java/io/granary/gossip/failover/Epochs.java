@@ -120,6 +120,8 @@ public final class Epochs {
      * neither moved, nothing would change.
      *
      * <p>While a hand-over of slots is open, this node keeps its epoch. Nothing is lost, since the two nodes meet again.
+     * It also keeps it during an import. The targets of a rebalance take the same epoch at the same moment, and each further one would
+     * make their sources ask the voters again.
      *
      * <p>The new number is told to others only when it is on disk (see {@link #saved}).
      */
@@ -128,10 +130,10 @@ public final class Epochs {
         if (!me.isPrimary() || !sender.isPrimary() || senderConfigEpoch != me.configEpoch || state.handOver.epochBound) {
             return;
         }
-        if (sender.id.compareTo(me.id) <= 0) {
+        if (sender.id.compareTo(me.id) <= 0 || state.handOver.imports) {
             return;
         }
         state.verbose("WARNING: configEpoch collision with node " + sender + " in " + me.configEpoch);
-        higher.want();
+        higher.wantAfterGrants();
     }
 }

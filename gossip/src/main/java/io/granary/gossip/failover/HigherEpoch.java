@@ -20,6 +20,7 @@ public final class HigherEpoch {
     private final Messages messages;
     private @Nullable QuorumConfirmation confirmation;
     private long reserved;
+    private boolean urgent;
 
     /**
      * Whether a replica may have been elected in this node's place since the epoch was reserved, perhaps in that same
@@ -34,6 +35,12 @@ public final class HigherEpoch {
 
     /** Asks the voters for a greater config epoch. Only {@link #tick} asks again: an answer may lead here, and questions would multiply. */
     public void want() {
+        wantAfterGrants();
+        urgent = true;
+    }
+
+    /** As {@link #want}, but this node keeps its epoch while a source is about to grant slots in it. */
+    public void wantAfterGrants() {
         if (confirmation == null) {
             reserved = Math.max(state.currentEpoch, state.greatestConfigEpoch()) + 1;
             boolean rivals = state.nodes().stream().anyMatch(node -> node.primary == state.myself);
@@ -48,6 +55,7 @@ public final class HigherEpoch {
     /** The epoch is no longer needed. */
     public void forget() {
         confirmation = null;
+        urgent = false;
     }
 
     public void answered(Node node, BusHeader pong) {
@@ -70,15 +78,16 @@ public final class HigherEpoch {
         Node me = state.myself;
         boolean barred = UnresolvedElections.bars(me, me.configEpoch);
         contested |= barred;
-        if (confirmation == null || state.handOver.epochBound || state.data.behind || barred || !confirmation.step()) {
+        boolean bound = state.handOver.epochBound || state.handOver.awaitsGrant && !urgent;
+        if (confirmation == null || bound || state.data.behind || barred || !confirmation.step()) {
             return;
         }
         if (contested) {
-            forget();
-            want();
+            confirmation = null;
+            wantAfterGrants();
             return;
         }
-        confirmation = null;
+        forget();
         if (me.configEpoch < reserved) {
             me.configEpoch = reserved;
             state.verbose("configEpoch set to " + reserved + ", as a majority agrees");

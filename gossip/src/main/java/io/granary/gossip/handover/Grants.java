@@ -1,6 +1,7 @@
 package io.granary.gossip.handover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.HandOvers;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
@@ -27,12 +28,15 @@ import org.jspecify.annotations.Nullable;
  * elected later gets an epoch greater than that of the claim. It is also greater than the one in between, in which this
  * node takes the slots back if it must. So a replica of either side that was elected meanwhile always wins, and has all
  * data. The question takes a round trip and a sync. If the grant is announced, this is done before writes have to wait.
+ *
+ * <p>A request gets an error if the majority is late, but the question stays open for a while. The next request for the same grant
+ * continues it with the answers so far. So slow voters only delay a grant.
  */
 public final class Grants {
 
-    private static final long PATIENCE_MS = 1000;
+    private static final long TIMEOUT_MS = 1000;
 
-    /** An announcement expires after this time if the grant does not follow. */
+    /** The question ends when no request has waited for it for this time. */
     static final long ANNOUNCED_MS = 2000;
 
     /**
@@ -122,24 +126,12 @@ public final class Grants {
 
     /** Asks the voters in advance about a grant that will follow in a moment. Returns the reason for a refusal, or null. */
     @Nullable String announce(long number, OperatorRequest.GrantSlots step) {
-        asking = isAnnounced() ? null : asking;
-        return ask(number, step, false, ANNOUNCED_MS);
+        return ask(number, step, false);
     }
 
     /** Begins to grant slots. Returns the reason for a refusal, or null. */
     @Nullable String grant(long number, OperatorRequest.GrantSlots step) {
-        Asking announced = asking;
-        if (announced != null && isAnnounced(announced, step)) {
-            asking = new Asking(step, announced.confirmation, true, number, state.nowMs + PATIENCE_MS);
-            return null;
-        }
-        asking = isAnnounced() ? null : asking;
-        return ask(number, step, true, PATIENCE_MS);
-    }
-
-    /** Whether a majority has confirmed an announced grant that has not followed yet. */
-    private boolean isAnnounced() {
-        return asking != null && asking.number < 0;
+        return ask(number, step, true);
     }
 
     /**
@@ -147,18 +139,25 @@ public final class Grants {
      * whole records takes milliseconds.
      */
     private static boolean isAnnounced(Asking asking, OperatorRequest.GrantSlots step) {
-        return asking.number < 0 && asking.step.epoch() == step.epoch() && asking.step.job().equals(step.job());
+        return asking.step.epoch() == step.epoch() && asking.step.job().equals(step.job());
     }
 
-    private @Nullable String ask(long number, OperatorRequest.GrantSlots step, boolean grants, long patienceMs) {
-        String refusal = asking != null || open != null ? "another hand-over is open" : refusal(step);
+    private @Nullable String ask(long number, OperatorRequest.GrantSlots step, boolean grants) {
+        if (asking != null && asking.number < 0) {
+            if (isAnnounced(asking, step)) {
+                asking = new Asking(step, asking.confirmation, grants, number, state.nowMs + TIMEOUT_MS);
+                return null;
+            }
+            asking = null;
+        }
+        String refusal = asking != null || open != null ? HandOvers.OTHER_IS_OPEN : refusal(step);
         if (refusal != null) {
             return refusal;
         }
         state.currentEpoch = Math.max(state.currentEpoch, step.epoch() + 2);
         state.changedSoft();
         QuorumConfirmation confirmation = new QuorumConfirmation(state, messages, step.epoch() + 2);
-        asking = new Asking(step, confirmation, grants, number, state.nowMs + patienceMs);
+        asking = new Asking(step, confirmation, grants, number, state.nowMs + TIMEOUT_MS);
         state.handOver.granting = told();
         confirmation.ask();
         // A replica that knows of the grant stays with this node, even if all slots go.
@@ -181,7 +180,7 @@ public final class Grants {
         if (state.data.behind || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch)) {
             return "this master may have been replaced";
         }
-        return step.epoch() <= me.configEpoch ? "epoch " + step.epoch() + " is not greater than " + me.configEpoch : null;
+        return step.epoch() <= me.configEpoch ? HandOvers.EPOCH_TOO_LOW : null;
     }
 
     void answered(Node node, BusHeader pong) {
@@ -191,11 +190,21 @@ public final class Grants {
     }
 
     void tick() {
-        if (asking != null && state.nowMs > asking.untilMs) {
-            refuse(asking, "no majority of masters has answered");
-        } else if (asking != null) {
-            asking.confirmation.ask();
+        if (asking == null) {
+            return;
         }
+        if (state.nowMs <= asking.untilMs) {
+            asking.confirmation.ask();
+        } else if (asking.number >= 0) {
+            answerAndKeep(asking, new Output.Answer(asking.number, null, "ERR " + HandOvers.NO_MAJORITY));
+        } else {
+            asking = null;
+        }
+    }
+
+    private void answerAndKeep(Asking kept, Output.Answer answer) {
+        state.out.add(answer);
+        asking = new Asking(kept.step, kept.confirmation, false, -1, state.nowMs + ANNOUNCED_MS);
     }
 
     private void refuse(Asking refused, String reason) {
@@ -239,8 +248,7 @@ public final class Grants {
             asking = null;
             state.changedDurably();
         } else {
-            state.out.add(new Output.Answer(agreed.number, "OK", null));
-            asking = new Asking(step, agreed.confirmation, false, -1, agreed.untilMs);
+            answerAndKeep(agreed, new Output.Answer(agreed.number, "OK", null));
         }
     }
 

@@ -287,6 +287,8 @@ public final class HandOver {
         OpenClaim claim = claims.open();
         SlotSet arriving = known.grantedToMyShard();
         state.handOver.epochBound = isOpen();
+        state.handOver.imports = imports.expectsSlots();
+        state.handOver.awaitsGrant = imports.awaitsGrant();
         state.handOver.granting = grants.told();
         state.handOver.claimed = claim == null ? arriving : claim.slots().plus(arriving);
         state.handOver.rival = claim == null ? null : claim.rival();

@@ -28,11 +28,17 @@ final class Imports {
     private static final int LIMIT = 64;
     private static final long PATIENCE_MS = 5000;
 
+    /** How long a complete import keeps other imports from getting a greater epoch. Its source may have failed. */
+    private static final long GRANT_MS_MAX = 15_000;
+
     private static final class Import {
         private final SlotSet slots;
         private final NodeId source;
         private final boolean stale;
         private boolean refused;
+        /** Whether the source has got an epoch. It asks again when all data have arrived, and then grants the slots. */
+        private boolean answered;
+        private long awaitsGrantUntilMs;
 
         Import(SlotSet slots, NodeId source, boolean stale) {
             this.slots = slots;
@@ -41,7 +47,7 @@ final class Imports {
         }
     }
 
-    private record Question(long number, NodeId source, long untilMs) {}
+    private record Question(long number, Import asked, long untilMs) {}
 
     private final ClusterState state;
     private final HigherEpoch higher;
@@ -86,15 +92,18 @@ final class Imports {
         if (refusal != null) {
             return refusal;
         }
-        if (!imports.containsKey(step.job())) {
-            imports.put(step.job(), new Import(step.slots(), step.source(), false));
+        Import asked = imports.get(step.job());
+        if (asked == null) {
+            asked = new Import(step.slots(), step.source(), false);
+            imports.put(step.job(), asked);
             state.changedDurably();
         }
         if (state.myself.configEpoch > source.configEpoch) {
-            answer(number);
+            answer(number, asked);
         } else {
-            questions.add(new Question(number, step.source(), state.nowMs + PATIENCE_MS));
-            higher.want();
+            asked.awaitsGrantUntilMs = 0;
+            questions.add(new Question(number, asked, state.nowMs + PATIENCE_MS));
+            higher.wantAfterGrants();
         }
         return null;
     }
@@ -124,7 +133,11 @@ final class Imports {
                 ? "slots are being imported already" : null;
     }
 
-    private void answer(long number) {
+    private void answer(long number, Import asked) {
+        if (asked.answered) {
+            asked.awaitsGrantUntilMs = state.nowMs + GRANT_MS_MAX;
+        }
+        asked.answered = true;
         state.out.afterSave(new Output.Answer(number, Long.toString(state.myself.configEpoch), null));
     }
 
@@ -132,22 +145,22 @@ final class Imports {
         questions.removeIf(question -> {
             boolean late = state.nowMs > question.untilMs;
             if (late) {
-                state.out.add(new Output.Answer(question.number, null, "ERR no majority of masters has answered"));
+                state.out.add(new Output.Answer(question.number, null, "ERR " + HandOvers.NO_MAJORITY));
             }
             return late;
         });
         if (!questions.isEmpty()) {
-            higher.want();
+            higher.wantAfterGrants();
         }
     }
 
     /** To be called after every input: answers the requests that have waited for a greater epoch. */
     void step() {
         questions.removeIf(question -> {
-            Node source = state.node(question.source);
+            Node source = state.node(question.asked.source);
             boolean greater = source == null || state.myself.configEpoch > source.configEpoch;
             if (greater) {
-                answer(question.number);
+                answer(question.number, question.asked);
             }
             return greater;
         });
@@ -155,6 +168,10 @@ final class Imports {
 
     boolean expectsSlots() {
         return !imports.isEmpty();
+    }
+
+    boolean awaitsGrant() {
+        return expectsSlots() && imports.values().stream().anyMatch(each -> state.nowMs < each.awaitsGrantUntilMs);
     }
 
     boolean knows(String job) {

@@ -14,6 +14,12 @@ public final class OwnHandOver {
     /** Whether the config epoch must stay as it is, since a hand-over of slots is open. */
     public boolean epochBound;
 
+    /** Whether this primary imports slots. */
+    public boolean imports;
+
+    /** Whether a source is about to grant slots in this primary's config epoch. In another epoch, it would have to refuse them. */
+    public boolean awaitsGrant;
+
     /**
      * The other primary of a hand-over in which this node claims slots, if the claim is not confirmed yet; null otherwise.
      */

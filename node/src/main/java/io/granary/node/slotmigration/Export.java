@@ -3,6 +3,7 @@ package io.granary.node.slotmigration;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.snapshot.Pace;
+import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.SnapshotWalk;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * COMMIT                   the target claims the slots
  * </pre>
  *
- * Any failure before the grant ends the migration here. The target then loses the connection and removes the data.
+ * If the target or the majority is late, the writes go on, and the source begins again at SYNC: the target keeps its copy. Any other failure
+ * before the grant ends the migration here. The target then loses the connection and removes the data.
  */
 final class Export implements Runnable {
 
@@ -49,8 +51,10 @@ final class Export implements Runnable {
     private static final int PATIENT_ROUNDS = 8;
     private static final int ROUNDS_MAX = 500;
 
-    /** How long writes may wait for the target's answer to END, in milliseconds. Until then nothing is granted. */
-    private static final int READY_MS_MAX = 1000;
+    /** How long writes may wait for the target's answer to END. The time doubles with each try, so that slow machines succeed, too. */
+    private static final int PAUSE_MS_FIRST = 1000;
+    private static final int PAUSE_MS_MAX = 8000;
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** The size of the first turn, in bytes, and of each turn if a delay per key is configured ({@link #slowDown}). */
     private static final int SMALL_TURN_BYTES = 1024;
@@ -76,6 +80,14 @@ final class Export implements Runnable {
     private final MigrationJob job;
 
     private long lifeShownNanos;
+    private int pauseMs = PAUSE_MS_FIRST;
+    /** The answers to SYNC that have taken too long. */
+    private int slowRounds;
+    /** When the first try of the hand-over has failed, in nanoseconds of the clock; 0 if none has. */
+    private long lateSinceNanos;
+    private String lateReason = "";
+    /** Why the migration has to end if the grant is refused. Guarded by the monitor. */
+    private @Nullable String doomed;
     /** Whether the connection had ended before this thread closed it. */
     private boolean hungUp;
     private volatile @Nullable NodeConnection connection;
@@ -109,6 +121,9 @@ final class Export implements Runnable {
     boolean giveUp(JobState state, String why) {
         End last = new End(state, why);
         synchronized (this) {
+            if (granted && state == JobState.FAILED) {
+                doomed = why;
+            }
             if (granted || givenUp != null || job.state().isFinal()) {
                 return false;
             }
@@ -311,11 +326,53 @@ final class Export implements Runnable {
             LockSupport.parkNanos(TURN_POLL_NANOS);
         }
         try {
-            steps.announce(job.plan(), catchUp(open, outflow));
-            catchUp(open, outflow);
-            handOverPromptly(open, outflow);
+            while (!announce(open, outflow) || !handOverPromptly(open, outflow)) {
+                LockSupport.parkNanos(RETRY_NANOS);
+            }
         } finally {
             grants.endTurn();
+        }
+    }
+
+    /** Tells a majority of the grant while writes go on. Returns false if this has to be repeated. */
+    private boolean announce(NodeConnection open, SlotExportQueue outflow) throws GivenUp, HandOverSteps.Refused, IOException {
+        long epoch = catchUp(open, outflow);
+        if (epoch <= steps.view().myself().configEpoch()) {
+            // This node has got a new epoch during the copy. END makes the target take a greater one.
+            return true;
+        }
+        try {
+            steps.announce(job.plan(), epoch);
+        } catch (HandOverSteps.Refused refused) {
+            postpone(refused);
+            return false;
+        }
+        catchUp(open, outflow);
+        return true;
+    }
+
+    private void postpone(HandOverSteps.Refused refused) throws GivenUp, HandOverSteps.Refused {
+        if (!refused.passes()) {
+            throw refused;
+        }
+        postpone(refused.text());
+    }
+
+    /** Lets the writes go on until the next try. Gives up if the tries have taken {@code repl-timeout}. */
+    private void postpone(String reason) throws GivenUp {
+        if (job.state() == JobState.FAILOVER_PAUSED) {
+            releaseWrites();
+            pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+        }
+        if (lateSinceNanos == 0) {
+            lateSinceNanos = services.clock().nanos() | 1;
+        } else if (services.clock().nanos() - lateSinceNanos > settings.patienceNanos()) {
+            throw new GivenUp(new End(JobState.FAILED, reason));
+        }
+        reach(JobState.WAITING_TO_PAUSE);
+        if (!reason.equals(lateReason)) {
+            lateReason = reason;
+            services.log().notice("Slot migration " + job + " keeps its copy, and tries again: " + reason);
         }
     }
 
@@ -394,8 +451,9 @@ final class Export implements Runnable {
             long began = services.clock().nanos();
             epoch = number(patiently(() -> open.answer(settings.patienceMs())), "SYNCED ");
             job.heard(services.clock().unixMs());
-            long allowedNanos = NEARLY_EVEN_NANOS * (1 + round / PATIENT_ROUNDS);
-            if (services.clock().nanos() - began < allowedNanos && outflow.waiting() < NEARLY_EVEN_BYTES) {
+            if (services.clock().nanos() - began >= NEARLY_EVEN_NANOS * (1 + slowRounds / PATIENT_ROUNDS)) {
+                slowRounds++;
+            } else if (outflow.waiting() < NEARLY_EVEN_BYTES) {
                 return epoch;
             }
         }
@@ -426,22 +484,19 @@ final class Export implements Runnable {
 
     /**
      * Hands the slots over on a thread with high priority, because writes wait for it. The connection for COMMIT is opened before,
-     * so that the hand-over does not wait for it.
+     * so that the hand-over does not wait for it. Returns false if this has to be repeated.
      */
-    private void handOverPromptly(NodeConnection open, SlotExportQueue outflow)
+    private boolean handOverPromptly(NodeConnection open, SlotExportQueue outflow)
             throws IOException, ExecutionException, InterruptedException {
         NodeView leader = steps.leader(job.plan().target());
         try (NodeConnection commit = leader == null ? null : services.nodes().open(leader)) {
-            FutureTask<Void> task = new FutureTask<>(() -> {
-                handOver(open, outflow, commit);
-                return null;
-            });
+            FutureTask<Boolean> task = new FutureTask<>(() -> handOver(open, outflow, commit));
             handOvers.run(task);
-            task.get();
+            return task.get();
         }
     }
 
-    private void handOver(NodeConnection open, SlotExportQueue outflow, @Nullable NodeConnection commit)
+    private boolean handOver(NodeConnection open, SlotExportQueue outflow, @Nullable NodeConnection commit)
             throws GivenUp, HandOverSteps.Refused, IOException, InterruptedException {
         reach(JobState.FAILOVER_PAUSED);
         job.writesWait(services.clock().nanos());
@@ -451,30 +506,48 @@ final class Export implements Runnable {
         if (!services.barrier().awaitTransfers(() -> services.clock().nanos() - began < TRANSFERS_NANOS_MAX)) {
             throw new GivenUp(new End(JobState.FAILED, "Keys are on their way to another server by MIGRATE"));
         }
-        // keys may still expire here, as they do on the target
-        services.propagation().leave(outflow, services.keyspace());
-        outflow.append(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "END", job.name()));
         drain(open, outflow);
-        long epoch = number(open.answer(READY_MS_MAX), "READY ");
-        grant(epoch);
+        // Keys may still expire here, as they do on the target. Their deletions stay in the queue for a further try.
+        open.begin(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "END", job.name()));
+        Frame ready = open.poll(pauseMs);
+        if (ready == null) {
+            postpone("The target is not ready in time");
+            // the target takes further data only after its answer
+            number(patiently(() -> open.answer(settings.patienceMs())), "READY ");
+            return false;
+        }
+        long epoch = number(ready.text(), "READY ");
+        try {
+            grant(epoch, began + TimeUnit.MILLISECONDS.toNanos(pauseMs));
+        } catch (HandOverSteps.Refused refused) {
+            postpone(refused);
+            return false;
+        }
+        services.propagation().leave(outflow, services.keyspace());
         job.reach(JobState.FAILOVER_GRANTED, services.clock().unixMs());
         // the view keeps writes to granted slots blocked
         services.condition().delays().release(job.name());
         grants.settle(job, epoch, commit);
+        return true;
     }
 
     /** Grants the slots to the target. From here on the migration cannot be cancelled. */
-    private void grant(long epoch) throws GivenUp, HandOverSteps.Refused {
+    private void grant(long epoch, long untilNanos) throws GivenUp, HandOverSteps.Refused {
         synchronized (this) {
             requireGoingOn();
             granted = true;
         }
         boolean done = false;
         try {
-            steps.grant(job.plan(), epoch);
+            steps.grant(job.plan(), epoch, () -> services.clock().nanos() - untilNanos < 0);
             done = true;
         } finally {
-            granted = done;
+            synchronized (this) {
+                granted = done;
+                if (!done && doomed != null) {
+                    givenUp = new End(JobState.FAILED, doomed);
+                }
+            }
         }
     }
 }

@@ -10,6 +10,7 @@ import io.granary.gossip.Output;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.slots.SlotSet;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,15 @@ final class HandOverSteps {
         boolean forGood() {
             return text.startsWith(HandOvers.NO_CLAIM);
         }
+
+        /** Whether the step may succeed if it is repeated. */
+        boolean passes() {
+            return lacksMajority() || text.endsWith(HandOvers.OTHER_IS_OPEN) || text.endsWith(HandOvers.EPOCH_TOO_LOW);
+        }
+
+        boolean lacksMajority() {
+            return text.endsWith(HandOvers.NO_MAJORITY);
+        }
     }
 
     HandOverSteps(ClusterServices cluster) {
@@ -52,8 +62,8 @@ final class HandOverSteps {
     // ---- steps
 
     /** Prepares to claim the slots. Returns the epoch in which this node would claim them. */
-    long prepare(MigrationJob.Plan plan) throws Refused {
-        String epoch = ask(new OperatorRequest.PrepareClaim(plan.name(), plan.slots(), plan.source()));
+    long prepare(MigrationJob.Plan plan, BooleanSupplier waits) throws Refused {
+        String epoch = askMajority(new OperatorRequest.PrepareClaim(plan.name(), plan.slots(), plan.source()), waits);
         return Long.parseLong(epoch);
     }
 
@@ -63,8 +73,8 @@ final class HandOverSteps {
     }
 
     /** Grants the slots to the target. */
-    void grant(MigrationJob.Plan plan, long epoch) throws Refused {
-        ask(request(plan, epoch));
+    void grant(MigrationJob.Plan plan, long epoch, BooleanSupplier waits) throws Refused {
+        askMajority(request(plan, epoch), waits);
     }
 
     private static OperatorRequest.GrantSlots request(MigrationJob.Plan plan, long epoch) {
@@ -89,6 +99,19 @@ final class HandOverSteps {
     /** Forgets an import whose data was removed. */
     void forget(String job) throws Refused {
         ask(new OperatorRequest.ForgetImport(job));
+    }
+
+    /** Repeats a step while the majority is late, and the caller still {@code waits}. */
+    private String askMajority(OperatorRequest.HandOverStep step, BooleanSupplier waits) throws Refused {
+        while (true) {
+            try {
+                return ask(step);
+            } catch (Refused refused) {
+                if (!refused.lacksMajority() || !waits.getAsBoolean()) {
+                    throw refused;
+                }
+            }
+        }
     }
 
     private String ask(OperatorRequest.HandOverStep step) throws Refused {

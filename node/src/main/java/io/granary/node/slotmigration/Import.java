@@ -29,12 +29,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>When the data is complete, the source may grant the slots at any time. From then on this node keeps the data even without a
  * connection, and asks the source now and then whether the migration still exists. If the migration ends in any other way, this
- * node removes the data.
+ * node removes the data. If further bytes arrive instead of the grant, the source has let its writes go on, and the stream continues.
  */
 final class Import implements StreamSource {
 
-    /** How long the replicas and the file of this node may take to get the last data. Writes at the source wait for them. */
-    private static final long REPLICAS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** How long the disk may take before the source pauses its writes. */
     private static final long DISK_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final String REPLICAS_BEHIND = "The replicas of the target are too far behind";
@@ -112,7 +110,7 @@ final class Import implements StreamSource {
     /** Prepares the slots for the data. Returns the error to reply, or null on success. */
     @Nullable String prepare() {
         try {
-            steps.prepare(job.plan());
+            awaitEpoch();
             prepared = true;
             slots.begin(job.plan());
             return null;
@@ -122,6 +120,11 @@ final class Import implements StreamSource {
         } finally {
             endPreparing();
         }
+    }
+
+    private long awaitEpoch() throws HandOverSteps.Refused {
+        long began = services.clock().nanos();
+        return steps.prepare(job.plan(), () -> phase != Phase.OVER && services.clock().nanos() - began < settings.patienceNanos());
     }
 
     private synchronized void endPreparing() {
@@ -169,6 +172,11 @@ final class Import implements StreamSource {
     @Override
     public boolean takes() {
         heardNanos = services.clock().nanos();
+        synchronized (this) {
+            if (phase == Phase.READY) {
+                phase = Phase.RECEIVING;
+            }
+        }
         if (changed && !services.memory().hasRoomFor(0)) {
             fail(NO_ROOM);
         }
@@ -239,14 +247,14 @@ final class Import implements StreamSource {
             job.reach(JobState.WAITING_FOR_PAUSED, services.clock().unixMs());
             // later rounds only bring what clients have just written
             boolean firstRound = request.count() > 3 && request.is(3, "0");
-            whenSafe(firstRound, settings.patienceNanos(), () -> answer("+SYNCED " + steps.view().myself().configEpoch()));
+            whenSafe(firstRound, () -> answer("+SYNCED " + steps.view().myself().configEpoch()));
         } else if (request.is(2, "END")) {
             synchronized (this) {
                 if (phase == Phase.RECEIVING) {
                     phase = Phase.COMPLETE;
                 }
             }
-            whenSafe(false, REPLICAS_NANOS_MAX, () -> handOvers.run(this::becomeReady));
+            whenSafe(false, () -> handOvers.run(this::becomeReady));
         } else {
             throw StreamException.unreadable("an unknown question");
         }
@@ -278,7 +286,7 @@ final class Import implements StreamSource {
      * @param onDisk whether an fsync has to follow. A power failure may take back the last second of writes, but not data that the source has
      *     had for long
      */
-    private void whenSafe(boolean onDisk, long patienceNanos, Runnable then) {
+    private void whenSafe(boolean onDisk, Runnable then) {
         if (!services.propagation().active()) {
             then.run();
             return;
@@ -291,19 +299,19 @@ final class Import implements StreamSource {
             beforeQuestion = offset;
             afterQuestion = services.replicas().offset();
         }
-        awaitSafe(offset, onDisk, services.clock().nanos(), patienceNanos, then);
+        awaitSafe(offset, onDisk, services.clock().nanos(), then);
     }
 
-    private void awaitSafe(long offset, boolean onDisk, long sinceNanos, long patienceNanos, Runnable then) {
+    private void awaitSafe(long offset, boolean onDisk, long sinceNanos, Runnable then) {
         Channel open = channel;
         boolean replicated = services.replicas().acknowledgements().allReached(offset);
-        long limitNanos = replicated ? Math.min(DISK_NANOS_MAX, patienceNanos) : patienceNanos;
+        long limitNanos = replicated ? Math.min(DISK_NANOS_MAX, settings.patienceNanos()) : settings.patienceNanos();
         if (replicated && services.gate().get().makeSafe(offset) && (!onDisk || services.durable().test(offset))) {
             then.run();
         } else if (services.clock().nanos() - sinceNanos > limitNanos) {
             fail(replicated ? NOT_SAFE : REPLICAS_BEHIND);
         } else if (phase != Phase.OVER && open != null) {
-            open.eventLoop().schedule(() -> awaitSafe(offset, onDisk, sinceNanos, patienceNanos, then), 1, TimeUnit.MILLISECONDS);
+            open.eventLoop().schedule(() -> awaitSafe(offset, onDisk, sinceNanos, then), 1, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -322,8 +330,9 @@ final class Import implements StreamSource {
             // after the clean-up, this step would make the gossip machine remember the import for ever
             preparing = true;
         }
+        long epoch;
         try {
-            long epoch = steps.prepare(job.plan());
+            epoch = awaitEpoch();
             synchronized (this) {
                 if (phase != Phase.COMPLETE) {
                     return;
@@ -332,12 +341,14 @@ final class Import implements StreamSource {
             }
             job.reach(JobState.FAILOVER_REQUESTED, services.clock().unixMs());
             askedNanos = services.clock().nanos();
-            answer("+READY " + epoch);
         } catch (HandOverSteps.Refused refused) {
             fail(refused.text());
+            return;
         } finally {
             endPreparing();
         }
+        // last, because the source may then end the data a second time
+        answer("+READY " + epoch);
     }
 
     // ---- the end

@@ -14,7 +14,7 @@ enum JobState {
     SNAPSHOTTING,
     /** The snapshot was sent, and changes follow. */
     REPLICATING,
-    /** Another job of the source is handing over. */
+    /** Another job of the source is handing over, or the majority or the target is late. */
     WAITING_TO_PAUSE,
     /** Writes to the slots wait until the target has all of them. */
     FAILOVER_PAUSED,

@@ -143,7 +143,7 @@ final class MigrationJob {
 
     void writesGoOn(long nowNanos) {
         if (pausedSinceNanos != 0) {
-            pausedNanos = nowNanos - pausedSinceNanos;
+            pausedNanos = Math.max(pausedNanos, nowNanos - pausedSinceNanos);
             pausedSinceNanos = 0;
         }
     }

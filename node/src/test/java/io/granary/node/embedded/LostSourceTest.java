@@ -169,6 +169,7 @@ final class LostSourceTest {
         String slot = "16000";
         String refused = "b".repeat(40);
         try (Connection first = Connection.to(cluster.node(0).port())) {
+            first.ask("CONFIG", "SET", "repl-timeout", "4");
             cluster.node(1).pause();
             cluster.node(2).pause();
             try {

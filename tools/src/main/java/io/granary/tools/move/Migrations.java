@@ -36,6 +36,7 @@ final class Migrations implements Way {
     private final SlotCosts keys;
     private final Progress progress;
     private final StopSign stop;
+    private final MigrationWindow window = new MigrationWindow();
 
     /** @param keys the number of keys of each slot */
     Migrations(Access access, SlotCosts keys, Progress progress, StopSign stop) {
@@ -62,9 +63,7 @@ final class Migrations implements Way {
     public void move(NodeReport source, NodeReport target, SlotSet slots) throws IOException {
         try (Connection connection = Connection.open(source.address(), access)) {
             for (SlotSet part : parts(slots)) {
-                if (!stop.isSet()) {
-                    migrate(connection, target, part);
-                }
+                migrate(connection, target, part);
             }
         }
     }
@@ -89,11 +88,16 @@ final class Migrations implements Way {
         for (int i = 0; i < TRIES; i++) {
             Part part = new Part(slots.size(), keys.sum(slots));
             boolean done = false;
+            window.enter();
             try {
+                if (stop.isSet()) {
+                    return;
+                }
                 MigrationJob ended = await(source, target, start(source, target, slots), part::copied);
                 done = ended.hasSucceeded();
                 outcome = ended.outcome();
             } finally {
+                window.leave(done);
                 part.ended(done);
             }
             if (done) {

@@ -32,6 +32,7 @@ public final class PlanRun {
     private final MoveStyle style;
     private final SlotCosts keys;
     private final Progress progress;
+    private final Migrations wholeRanges;
     private final StopSign stop = new StopSign();
     private final Map<Move, Way> ways = new LinkedHashMap<>();
 
@@ -43,6 +44,7 @@ public final class PlanRun {
         this.keys = keys;
         this.progress = new Progress(
                 plan.slotCount(), plan.moves().stream().mapToLong(move -> keys.sum(move.ranges())).sum());
+        this.wholeRanges = new Migrations(access, keys, progress, stop);
         for (Move move : plan.moves()) {
             ways.put(move, way(node(move.source()), node(move.target())));
         }
@@ -54,7 +56,7 @@ public final class PlanRun {
 
     private Way way(NodeReport source, NodeReport target) throws IOException {
         return !style.classic() && Migrations.areKnownTo(source, target, access)
-                ? new Migrations(access, keys, progress, stop)
+                ? wholeRanges
                 : new KeyByKey(access, style, survey, keys, progress, stop);
     }
 
