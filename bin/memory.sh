@@ -47,3 +47,12 @@ heap_of() {
         *) echo $((heap + ($1 - 1) * 3)) ;;
     esac
 }
+
+# young_of CORES: prints the young generation in megabytes: 4 for each core, from 16 to 64, and at most 1/128 of $memory. Each collection
+# stops all event loops, so more of them must not make collections more frequent.
+young_of() {
+    young=$((4 * $1))
+    [ $young -le 64 ] || young=64
+    [ $young -le $((memory / 128)) ] || young=$((memory / 128))
+    echo $((young < 16 ? 16 : young))
+}

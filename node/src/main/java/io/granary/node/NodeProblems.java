@@ -29,7 +29,7 @@ final class NodeProblems {
         logins = new PeerLogins(node, standalonePorts);
         ReplicationProblems replication = new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate);
         List<ProblemSource> sources = new ArrayList<>(List.of(
-                new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()),
+                new ProcessProblems(base, node.clients(), node.storage()), new StalledLoops(loops, base.clock()),
                 new FileProblems(base, node.copies(), node.peers().cluster(), replication::refusesAllReads),
                 node.storage().memoryGuard()::report, replication,
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),

@@ -28,10 +28,12 @@ final class ProcessProblems implements ProblemSource {
     private final BusyScripts scripts;
     private final ClientRegistry registry;
     private final LongSetting maxmemory;
+    private final long reachableBytes;
     private volatile long machineBytes;
 
-    ProcessProblems(Foundation base, Clients clients) {
+    ProcessProblems(Foundation base, Clients clients, Storage storage) {
         this.base = base;
+        reachableBytes = Storage.limitMax(storage.memory());
         condition = base.condition();
         scripts = clients.busyScripts();
         registry = clients.registry();
@@ -61,6 +63,11 @@ final class ProcessProblems implements ProblemSource {
     }
 
     private void memory(ProblemReport report) {
+        if (maxmemory.value() > reachableBytes) {
+            report.add(Problem.of(ProblemCode.MAXMEMORY_UNREACHABLE, Effect.NONE, "has address space for only "
+                    + HumanBytes.of(reachableBytes) + " of its maxmemory of " + HumanBytes.of(maxmemory.value()))
+                    .fact("maxmemory", maxmemory.value()).fact("reachable-bytes", reachableBytes));
+        }
         ProcessMemory.Usage usage = condition.processMemory().scarcity();
         if (usage != null) {
             String cause = usage.isExhausted() ? "may be killed by the system, because it has "

@@ -84,7 +84,7 @@ record Storage(
     }
 
     /** The highest {@code maxmemory} that has an effect, in bytes. */
-    private static long limitMax(NativeMemory memory) {
+    static long limitMax(NativeMemory memory) {
         return memory.size() / RESERVE_SHARE * LIMIT_SHARE;
     }
 

@@ -1,10 +1,18 @@
 package io.granary.node.config;
 
+import io.granary.node.system.Machine;
 import java.util.List;
 
-/** The syntax of {@code io-threads}: a number, or {@code auto} for as many as the process may use cores. */
+/** The syntax of {@code io-threads}: a number, or {@code auto} for one for each core, as far as the memory allows. */
 final class CoreCount implements NumberSyntax {
     private static final int MOST = 128;
+
+    /** The gain of more event loops is not measured, and they all meet at the replication log. */
+    private static final int AUTO_MOST = 16;
+
+    /** The buffers and statistics of an event loop take some megabytes. They must stay a small part of the process, and of its heap. */
+    private static final long MEMORY_BYTES_OF_LOOP = 64 << 20;
+    private static final long HEAP_BYTES_OF_LOOP = 16 << 20;
 
     private final WholeNumber number = WholeNumber.between(1, MOST);
 
@@ -15,7 +23,14 @@ final class CoreCount implements NumberSyntax {
 
     @Override
     public String initial(String declared) {
-        return Integer.toString(Math.min(MOST, Runtime.getRuntime().availableProcessors()));
+        Runtime runtime = Runtime.getRuntime();
+        return Integer.toString(auto(runtime.availableProcessors(), Machine.memoryBytes(), runtime.maxMemory()));
+    }
+
+    static int auto(int cores, long memoryBytes, long heapBytes) {
+        // the JVM reports a little less than the heap that it was given
+        long fitting = Math.min(memoryBytes / MEMORY_BYTES_OF_LOOP, Math.ceilDiv(heapBytes, HEAP_BYTES_OF_LOOP));
+        return Math.clamp(fitting, 1, Math.min(cores, AUTO_MOST));
     }
 
     @Override

@@ -68,6 +68,8 @@ public enum ProblemCode {
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
     /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */
     MEMORY_SCARCE("Give the node two and a half times its maxmemory and 128 MB more, and room for its largest requests"),
+    /** The node has reserved too little address space. Its facts are {@code maxmemory} and {@code reachable-bytes}. */
+    MAXMEMORY_UNREACHABLE("Lower maxmemory, or start the node again with it in its configuration and without a limit of virtual memory"),
     /** Its fact is {@code group}. */
     GROUP_FULL("Raise the limit of the memory group, or delete some of its keys"),
 

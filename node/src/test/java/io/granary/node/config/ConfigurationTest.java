@@ -3,6 +3,7 @@ package io.granary.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.node.system.Machine;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -133,8 +134,17 @@ class ConfigurationTest {
     }
 
     @Test
+    void theMemoryLimitsTheEventLoopsOfALargeHost() {
+        assertThat(CoreCount.auto(2, 8L << 30, 2L << 30)).isEqualTo(2);
+        assertThat(CoreCount.auto(64, 8L << 30, 2L << 30)).isEqualTo(16);
+        assertThat(CoreCount.auto(64, 8L << 30, 62 << 20)).isEqualTo(4);
+        assertThat(CoreCount.auto(64, 256 << 20, 2L << 30)).isEqualTo(4);
+        assertThat(CoreCount.auto(64, 50 << 20, 48 << 20)).isEqualTo(1);
+    }
+
+    @Test
     void ioThreadsAreAsManyAsCores() {
-        int cores = Math.min(128, Runtime.getRuntime().availableProcessors());
+        int cores = CoreCount.auto(Runtime.getRuntime().availableProcessors(), Machine.memoryBytes(), Runtime.getRuntime().maxMemory());
         assertThat(configuration.number("io-threads").value()).isEqualTo(cores);
         assertThat(Configuration.of("--io-threads", "3").number("io-threads").raw()).isEqualTo("3");
         assertThat(Configuration.of("--io-threads", "auto").number("io-threads").value()).isEqualTo(cores);

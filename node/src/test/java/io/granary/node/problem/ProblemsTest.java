@@ -70,6 +70,14 @@ class ProblemsTest {
     }
 
     @Test
+    void aLimitBeyondTheAddressSpaceIsNamed() {
+        configure("maxmemory", "2000gb");
+        assertThat(awaitProblem(ProblemCode.MAXMEMORY_UNREACHABLE, NONE).cause()).startsWith("has address space for only");
+        configure("maxmemory", "10mb");
+        awaitNoProblem();
+    }
+
+    @Test
     void aLimitThatDoesNotFitTheMachineIsNamed() {
         configure("maxmemory", Long.toString(Machine.memoryBytes() / 2));
         assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).startsWith("may be killed during a full sync, because its maxmemory");

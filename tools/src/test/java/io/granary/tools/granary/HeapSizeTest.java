@@ -39,6 +39,13 @@ class HeapSizeTest {
                 .isEqualTo(heapMb + "\n" + limitingGroup + "\n");
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 65536, 16", "8, 65536, 32", "64, 65536, 64", "64, 4096, 32", "64, 256, 16"})
+    void theYoungGenerationGrowsWithTheCoresIfThereIsMemory(String cores, String memoryMb, String youngMb) throws IOException {
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory=$0; young_of $1", memoryMb, cores).start();
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).isEqualTo(youngMb + "\n");
+    }
+
     private static void write(Path file, String text) throws IOException {
         Files.createDirectories(file.getParent());
         Files.writeString(file, text + "\n");

@@ -48,7 +48,8 @@ final class LimitedGroups implements AutoCloseable {
     List<String> imitated() throws IOException {
         Path group = Files.createTempDirectory(folder, "group");
         Files.writeString(group.resolve("memory.high"), limitBytes + "\n");
-        return List.of("env", "GRANARY_HEAP=" + (limitBytes / 4 >> 20) + "m", "JAVA_OPTS=-Dgranary.control-group=" + group);
+        return List.of("env", "GRANARY_HEAP=" + (limitBytes / 4 >> 20) + "m",
+                "JAVA_OPTS=-XX:CICompilerCount=2 -Dgranary.control-group=" + group);
     }
 
     private boolean create(Path group, String limitFile, String swapFile) throws IOException {

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Full caches of 50 MB in control groups of 256 MB, as the manual sizes them. No node is killed, and no acknowledged write is lost. */
+/**
+ * Full caches of 50 MB in control groups of 256 MB, as the manual sizes them, on a host that seems to have 64 cores. No node is killed, and no
+ * acknowledged write is lost.
+ */
 class SmallContainerTest {
 
     /** Two of the three primaries are a majority while the target of a move hangs. */
@@ -40,7 +43,7 @@ class SmallContainerTest {
     private static final int MB = 1 << 20;
     private static final int CLIENTS = 150;
     private static final int CROWD = 3000;
-    private static final String[] DIRECTIVES = {"--maxmemory", "50mb", "--maxmemory-policy", "volatile-lru", "--io-threads", "4"};
+    private static final String[] DIRECTIVES = {"--maxmemory", "50mb", "--maxmemory-policy", "volatile-lru"};
     private static final String NO_MEMORY = "OOM the request needs more memory than the container";
     private static final int TIMEOUT_MS = 60_000;
     private static final int VALUES_IN_A_MB = 50;
@@ -123,6 +126,7 @@ class SmallContainerTest {
     private void startAlone() throws Exception {
         cluster = TrialCluster.startUnformed(List.of(program(groups::real)), NodePorts.next(1), folder, TIMEOUT_MS, DIRECTIVES);
         primary = cluster.nodes().getFirst();
+        assertThat(primary.call("CONFIG", "GET", "io-threads").items().get(1).text()).isEqualTo("4");
         primary.addSlots(0, Slot.COUNT);
         awaitUntil(() -> primary.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
         write(primary, "", 60);
@@ -169,8 +173,8 @@ class SmallContainerTest {
 
     private static Program program(Callable<List<String>> limited) throws Exception {
         List<String> words = new ArrayList<>(limited.call());
-        words.addAll(List.of(
-                "env", "JAVA25_HOME=" + System.getProperty("java.home"), TestDistribution.built().resolve("bin/granary-server").toString()));
+        words.addAll(List.of("env", "JAVA25_HOME=" + System.getProperty("java.home"), "JDK_JAVA_OPTIONS=-XX:ActiveProcessorCount=64",
+                TestDistribution.built().resolve("bin/granary-server").toString()));
         return new Program("granary", words);
     }
 
