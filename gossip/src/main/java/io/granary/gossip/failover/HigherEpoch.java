@@ -65,8 +65,10 @@ public final class HigherEpoch {
     }
 
     public void tick() {
-        if (confirmation != null) {
+        if (confirmation != null && urgent) {
             confirmation.ask();
+        } else if (confirmation != null) {
+            confirmation.remind();
         }
     }
 

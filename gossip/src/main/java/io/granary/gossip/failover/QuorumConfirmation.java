@@ -28,11 +28,14 @@ import java.util.function.Predicate;
  */
 public final class QuorumConfirmation {
 
+    private static final long REMINDER_MS_MAX = 1000;
+
     private final ClusterState state;
     private final Messages messages;
     private final long epoch;
     private long askedFrom;
     private long askedFromMs;
+    private long nextReminderMs;
 
     /** The nodes that have confirmed in this round, each with its config epoch at that time. */
     private final Map<Node, Long> given = new HashMap<>();
@@ -51,12 +54,21 @@ public final class QuorumConfirmation {
     private void beginRound() {
         askedFrom = messages.sequence();
         askedFromMs = state.nowMs;
+        nextReminderMs = state.nowMs;
         given.clear();
     }
 
     /** Asks the voters that have not answered yet. */
     public void ask() {
         ask(voters());
+    }
+
+    /** As {@link #ask()}, but less often the longer the round takes. Otherwise many moves of slots would keep slow voters busy. */
+    public void remind() {
+        if (state.nowMs >= nextReminderMs) {
+            nextReminderMs = state.nowMs + Math.min(state.nowMs - askedFromMs, REMINDER_MS_MAX);
+            ask();
+        }
     }
 
     /** Asks those of these nodes that have not answered yet. */

@@ -194,7 +194,7 @@ public final class Grants {
             return;
         }
         if (state.nowMs <= asking.untilMs) {
-            asking.confirmation.ask();
+            asking.confirmation.remind();
         } else if (asking.number >= 0) {
             answerAndKeep(asking, new Output.Answer(asking.number, null, "ERR " + HandOvers.NO_MAJORITY));
         } else {

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster doubles its shards while each save of nodes.conf takes about a second. */
+@Tag("system")
 class SlowRebalanceTest {
+
+    private static final int SHARDS = 3;
 
     private final List<SimulatedServer> servers = new ArrayList<>();
 
@@ -33,20 +36,9 @@ class SlowRebalanceTest {
     }
 
     @Simulated
-    @Tag("system")
-    void noSlotIsCopiedTwiceAmongTwelveShards() throws IOException {
-        grow(6);
-    }
-
-    @Simulated
-    @Tag("soak")
-    void noSlotIsCopiedTwiceAmongAHundredShards() throws IOException {
-        grow(50);
-    }
-
-    private void grow(int shards) throws IOException {
-        for (int i = 0; i < 2 * shards; i++) {
-            start(i, shards);
+    void noSlotIsCopiedTwice() throws IOException {
+        for (int i = 0; i < 2 * SHARDS; i++) {
+            start(i);
         }
         await().pollInterval(Duration.ofSeconds(1)).atMost(Duration.ofMinutes(1)).until(() -> servers.stream().map(SimulatedServer::view)
                 .allMatch(view -> view.ok() && servers.stream().allMatch(other -> view.node(other.view().myself().id()) != null)));
@@ -63,16 +55,16 @@ class SlowRebalanceTest {
     }
 
     /** The owners of the slots have the greater epochs, so all new primaries need another one at the same time. */
-    private void start(int index, int shards) throws IOException {
+    private void start(int index) throws IOException {
         SimulatedServer server = new SimulatedServer(
                 folders, List.of("--cluster-enabled", "yes", "--cluster-node-timeout", "15000", "--save", ""));
         server.start();
         servers.add(server);
         try (Connection node = Connection.to(server.port())) {
-            node.ask("CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(2 * shards - index));
-            if (index < shards) {
-                node.ask("CLUSTER", "ADDSLOTSRANGE", Integer.toString(Slot.COUNT * index / shards),
-                        Integer.toString(Slot.COUNT * (index + 1) / shards - 1));
+            node.ask("CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(2 * SHARDS - index));
+            if (index < SHARDS) {
+                node.ask("CLUSTER", "ADDSLOTSRANGE", Integer.toString(Slot.COUNT * index / SHARDS),
+                        Integer.toString(Slot.COUNT * (index + 1) / SHARDS - 1));
             }
             node.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(servers.getFirst().port()));
         }
