@@ -12,7 +12,6 @@ import io.granary.modules.json.JsonObjectCommands;
 import io.granary.modules.json.JsonReadCommands;
 import io.granary.modules.json.JsonScalarCommands;
 import io.granary.modules.search.AggregateCommands;
-import io.granary.modules.search.ConfigCommands;
 import io.granary.modules.search.DictionaryCommands;
 import io.granary.modules.search.ExplainCommands;
 import io.granary.modules.search.HybridCommand;
@@ -63,7 +62,6 @@ public final class DataCommands {
             LoadPartsCommand.TABLE,
             IndexCommands.TABLE,
             InfoCommand.TABLE,
-            ConfigCommands.TABLE,
             SearchCommand.TABLE,
             ProfileCommand.TABLE,
             DictionaryCommands.TABLE,

@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.client.ClientSession;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.SearchDirectives;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.dispatch.SourcedKeys;
@@ -52,7 +53,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
-                base.faults(), linkFile(base, "search-links-cluster"));
+                base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current,
+                id -> peers.cluster().olderMembers().getOrDefault(id, false));
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
         return new Features(List.of(following, sources, indexes, search, undo, balance, sentinel), sourcedKeys, search.answers());
     }

@@ -25,6 +25,7 @@ import io.granary.node.config.BadValueException;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ConfigCommands;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.SearchConfigCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.keymigration.MigrateCommand;
@@ -104,6 +105,7 @@ final class NodeCommands {
         Configuration configuration = base.configuration();
         families.add(new ConfigCommands(
                 configuration, () -> observability.get().reset(), this::changeSettings, base.condition()::awaitsData).table());
+        families.add(new SearchConfigCommands(configuration, this::changeSettings).table());
         families.add(new ServerCommands(client -> observability.get().info(client), base.shutdown(), clients.busyScripts()).table());
         families.add(new ProblemCommands(() -> observability.get().problems()).table());
         families.add(new SlowLogCommands(node.slowLog()).table());

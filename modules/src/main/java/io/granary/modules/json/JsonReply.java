@@ -15,7 +15,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.util.function.LongUnaryOperator;
 
 /** Writes values of documents as replies: as JSON text, or as values of RESP. */
-final class JsonReply {
+public final class JsonReply {
 
     /** How {@code FORMAT} asks for values in RESP3. */
     enum Format {
@@ -103,43 +103,40 @@ final class JsonReply {
 
     /** Writes a value in RESP3. */
     static void resp3(SlotCall call, Document document, long at, Format format, Layout layout) {
-        ReplyWriter reply = call.reply();
+        JsonType type = document.type(at);
+        if (format != Format.EXPAND && (type == JsonType.STRING || type == JsonType.ARRAY || type == JsonType.OBJECT)) {
+            text(call, document, at, layout);
+        } else {
+            expanded(call.reply(), document, at);
+        }
+    }
+
+    /** Writes a value and all values in it with the types of RESP3. */
+    public static void expanded(ReplyWriter reply, Document document, long at) {
         switch (document.type(at)) {
             case NULL -> reply.nullBulk();
             case BOOLEAN -> reply.bool(document.isTrue(at));
             case INTEGER, NUMBER -> number(reply, document, at);
-            case STRING -> {
-                if (format == Format.EXPAND) {
-                    string(reply, document, at);
-                } else {
-                    text(call, document, at, layout);
-                }
-            }
-            case ARRAY, OBJECT -> {
-                if (format == Format.EXPAND) {
-                    container(call, document, at, layout);
-                } else {
-                    text(call, document, at, layout);
-                }
-            }
+            case STRING -> string(reply, document, at);
+            case ARRAY, OBJECT -> container(reply, document, at);
         }
     }
 
-    private static void container(SlotCall call, Document document, long at, Layout layout) {
+    private static void container(ReplyWriter reply, Document document, long at) {
         boolean object = document.type(at) == JsonType.OBJECT;
         if (object) {
-            call.reply().map(document.count(at));
+            reply.map(document.count(at));
         } else {
-            call.reply().array(document.count(at));
+            reply.array(document.count(at));
         }
         long end = document.end(at);
         for (long next = document.first(at); next != end; ) {
             long value = next;
             if (object) {
-                string(call.reply(), document, next);
+                string(reply, document, next);
                 value = document.end(next);
             }
-            resp3(call, document, value, Format.EXPAND, layout);
+            expanded(reply, document, value);
             next = document.end(value);
         }
     }

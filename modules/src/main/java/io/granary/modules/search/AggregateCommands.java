@@ -76,23 +76,26 @@ public final class AggregateCommands {
     private static AggregateRequest begin(SlotCall call, int text, @Nullable Progress progress) {
         Index index = SearchCommand.index(call, text, progress);
         AggregateOptions options = AggregateOptions.parse(Words.of(call.request(), text + 1));
+        options.limitRows(call.settings().search());
+        options.query.requireFormat(call.reply(), index.definition());
         if (options.withCursor) {
             index.cursors().requireRoom(call.nowMs());
         }
         SearchCommand search = new SearchCommand(call, index, options.query, text);
         ParsedQuery query = search.parse();
         Matches matches = search.find(query, options.addsScores, progress);
-        FoundFields fields = new FoundFields(index, matches, () -> query, call.nowMs());
+        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call.nowMs());
         FoundDocuments documents = new FoundDocuments(index, fields, matches, query.nearest() != null, options.addsScores);
         if (progress instanceof Finding) {
             documents.resume();
         }
         List<Step> steps = Paging.isDeep(options.steps) ? LateFields.of(options.steps).steps() : options.steps;
-        Aggregation aggregation = new Aggregation(steps, documents, new AggregateReply(), call.keyspace().heapShare(), call.random());
-        long deadlineMs = options.timeoutMs == 0 ? Long.MAX_VALUE : call.nowMs() + options.timeoutMs;
+        Aggregation aggregation = new Aggregation(
+            steps, documents, new AggregateReply(options.query.expands), call.keyspace().heapShare(), call.random());
+        aggregation.strict(call.settings().search().failsOnTimeout());
         return options.withCursor
-                ? AggregateRequest.first(index, new Cursor(aggregation, options.partRows, options.idleMaxMs), deadlineMs)
-                : AggregateRequest.whole(index, aggregation, deadlineMs);
+                ? AggregateRequest.first(index, new Cursor(aggregation, options.partRows, options.idleMaxMs), options.query.deadline)
+                : AggregateRequest.whole(index, aggregation, options.query.deadline);
     }
 
     // -- cursors

@@ -1,9 +1,11 @@
 package io.granary.modules.search;
 
+import io.granary.modules.search.rows.Arrangement;
 import io.granary.modules.search.rows.Step;
 import io.granary.modules.search.rows.StepParser;
 import io.granary.modules.search.schema.Words;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SearchSettings;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -24,8 +26,7 @@ final class AggregateOptions {
 
     int partRows = PART_ROWS_DEFAULT;
     int idleMaxMs = IDLE_MAX_MS;
-    /** 0 for no limit. */
-    int timeoutMs;
+    private boolean withCount;
 
     /** Parses what follows the query. */
     static AggregateOptions parse(Words words) {
@@ -35,12 +36,31 @@ final class AggregateOptions {
             int position = all - words.left() + FIRST_POSITION;
             Step step = StepParser.take(words);
             if (step != null) {
-                options.steps.add(step);
+                Arrangement.add(options.steps, step);
             } else if (!options.take(words) && !options.query.takeOfQuery(words)) {
-                throw new CommandException("Unknown argument `" + words.peek() + "` at position " + position + " for <main>");
+                throw SearchOptions.unknown(words, position, "FT.AGGREGATE", "RETURN", "SUMMARIZE", "HIGHLIGHT");
             }
         }
+        if (options.withCount) {
+            Arrangement.count(options.steps);
+        }
         return options;
+    }
+
+    /** Refuses a LIMIT above the maximum. Adds one to a request that would return all rows at once, and then returns true. */
+    boolean limitRows(SearchSettings settings) {
+        int max = settings.aggregateRowsMax();
+        int last = Arrangement.last(steps);
+        Step arranging = last < 0 ? null : steps.get(last);
+        if (arranging instanceof Step.Limit limit && limit.count() > max) {
+            throw new CommandException("LIMIT exceeds maximum of " + max);
+        }
+        boolean isCut = max != SearchSettings.UNLIMITED && !withCursor
+            && (arranging == null || arranging instanceof Step.SortBy sortBy && (sortBy.max() == 0 || sortBy.max() > max));
+        if (isCut) {
+            Arrangement.add(steps, new Step.Limit(0, max));
+        }
+        return isCut;
     }
 
     /** Refuses WITHCURSOR. */
@@ -58,12 +78,12 @@ final class AggregateOptions {
             addsScores = true;
         } else if (words.take(Paging.KEYS_ONLY)) {
             keysOnly = true;
-        } else if (words.take("TIMEOUT")) {
-            timeoutMs = words.number("TIMEOUT", 0, Integer.MAX_VALUE);
+        } else if (words.take("WITHCOUNT") || words.take("WITHOUTCOUNT")) {
+            withCount = words.previous().equalsIgnoreCase("WITHCOUNT");
         } else if (words.take("WITHCURSOR")) {
             cursor(words);
         } else {
-            return false;
+            return query.takeFormat(words);
         }
         return true;
     }

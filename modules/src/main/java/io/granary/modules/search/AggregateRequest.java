@@ -20,30 +20,30 @@ final class AggregateRequest implements Progress {
     private final @Nullable Cursor cursor;
     private final long id;
     private final long rowsMax;
-    private final long deadlineMs;
+    private final Deadline deadline;
 
-    private AggregateRequest(Index index, Aggregation aggregation, @Nullable Cursor cursor, long id, long rowsMax, long deadlineMs) {
+    private AggregateRequest(Index index, Aggregation aggregation, @Nullable Cursor cursor, long id, long rowsMax, Deadline deadline) {
         this.index = index;
         this.aggregation = aggregation;
         this.cursor = cursor;
         this.id = id;
         this.rowsMax = rowsMax;
-        this.deadlineMs = deadlineMs;
+        this.deadline = deadline;
     }
 
     /** Returns all rows. */
-    static AggregateRequest whole(Index index, Aggregation aggregation, long deadlineMs) {
-        return new AggregateRequest(index, aggregation, null, NO_ID, Long.MAX_VALUE, deadlineMs);
+    static AggregateRequest whole(Index index, Aggregation aggregation, Deadline deadline) {
+        return new AggregateRequest(index, aggregation, null, NO_ID, Long.MAX_VALUE, deadline);
     }
 
     /** Returns the first rows and a new cursor. */
-    static AggregateRequest first(Index index, Cursor cursor, long deadlineMs) {
-        return new AggregateRequest(index, cursor.aggregation(), cursor, NO_ID, cursor.rows(), deadlineMs);
+    static AggregateRequest first(Index index, Cursor cursor, Deadline deadline) {
+        return new AggregateRequest(index, cursor.aggregation(), cursor, NO_ID, cursor.rows(), deadline);
     }
 
     /** Returns further rows of a cursor that was taken out of the index. */
     static AggregateRequest next(Index index, Cursor cursor, long id, long rowsMax) {
-        return new AggregateRequest(index, cursor.aggregation(), cursor, id, rowsMax, Long.MAX_VALUE);
+        return new AggregateRequest(index, cursor.aggregation(), cursor, id, rowsMax, Deadline.NONE);
     }
 
     Index index() {
@@ -68,7 +68,7 @@ final class AggregateRequest implements Progress {
     }
 
     private Outcome step(SlotCall call) {
-        if (call.nowMs() > deadlineMs) {
+        if (deadline.isOver(call, this)) {
             aggregation.timeOut();
         }
         if (cursor != null) {

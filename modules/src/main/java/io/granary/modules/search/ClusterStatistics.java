@@ -31,7 +31,7 @@ public final class ClusterStatistics {
         index.words().corpus(corpus);
         try {
             ParsedQuery query = new SearchCommand(call, index, scored.options(), slots).parse(scored.text());
-            index.find(new ParsedQuery(query.filter(), null, query.language()), new DocumentSet(0), scored.options().scorer);
+            index.find(new ParsedQuery(query.filter(), null, query.matching()), new DocumentSet(0), scored.options().scorer);
         } finally {
             index.words().corpus(null);
         }
@@ -78,7 +78,7 @@ public final class ClusterStatistics {
         try {
             SearchCommand search = new SearchCommand(call, index, scored.options(), slots);
             ParsedQuery query = search.parse(scored.text());
-            index.find(new ParsedQuery(query.filter(), null, query.language()), search.within(), scored.options().scorer);
+            index.find(new ParsedQuery(query.filter(), null, query.matching()), search.within(), scored.options().scorer);
         } finally {
             index.words().corpus(null);
         }

@@ -98,7 +98,7 @@ final class Excerpts {
          */
         Value show(String name, Value value) {
             Field field = field(name);
-            if (field == null || !(value instanceof Value.Text(String text))) {
+            if (field == null || !(value.first() instanceof Value.Text(String text))) {
                 return value;
             }
             Summary cut = concerns(summarized, field) ? summary : null;

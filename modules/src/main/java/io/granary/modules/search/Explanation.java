@@ -26,7 +26,7 @@ final class Explanation {
 
     /** The lines for a query, without line breaks. */
     static List<String> of(ParsedQuery query, Index index) {
-        Explanation explanation = new Explanation(index, query.language());
+        Explanation explanation = new Explanation(index, query.matching().language());
         Nearest nearest = query.nearest();
         if (nearest == null) {
             explanation.add(query.filter());

@@ -5,7 +5,7 @@ import io.granary.modules.search.index.SteppedSearch;
 import io.granary.slots.command.Progress;
 
 /** A query between two of its steps. */
-record Finding(SteppedSearch search) implements Progress {
+record Finding(SteppedSearch search, Deadline deadline) implements Progress {
 
     Index index() {
         return search.index();

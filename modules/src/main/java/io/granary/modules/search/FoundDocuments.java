@@ -108,7 +108,7 @@ final class FoundDocuments implements Documents {
 
     @Override
     public @Nullable Value sortKey(int document, String name) {
-        return fields.sortKey(document, name);
+        return fields.shownKey(document, name);
     }
 
     @Override

@@ -32,6 +32,7 @@ final class FoundFields {
     private final Index index;
     private final Matches matches;
     private final KeyReader reader;
+    private final JsonForm form;
     /** Parsed paths and names that are not in the schema. */
     private final Map<String, Source> sources = new HashMap<>();
     /** Asked for only if a client wants to see the words that were found. */
@@ -42,11 +43,12 @@ final class FoundFields {
     private int opened = NONE;
     private boolean openedExists;
 
-    FoundFields(Index index, Matches matches, Supplier<ParsedQuery> query, long nowMs) {
+    FoundFields(Index index, Matches matches, Supplier<ParsedQuery> query, JsonForm form, long nowMs) {
         this.index = index;
         this.matches = matches;
         this.nowMs = nowMs;
         this.query = query;
+        this.form = index.definition().json() ? form : JsonForm.FIRST;
         reader = index.newReader();
     }
 
@@ -97,7 +99,8 @@ final class FoundFields {
         }
         Set<String> found = new LinkedHashSet<>();
         for (Field field : index.definition().fields()) {
-            if (field.type() == FieldType.TEXT && field(document, field.name()) instanceof Value.Text(String text)) {
+            Value value = field.type() == FieldType.TEXT ? field(document, field.name()) : null;
+            if (value != null && value.first() instanceof Value.Text(String text)) {
                 highlighter.addFound(field.name(), text, found);
             }
         }
@@ -115,8 +118,15 @@ final class FoundFields {
             return computed;
         }
         Source source = source(name);
-        Value value = source == null ? null : reader.value(source);
         Field field = index.definition().field(name);
+        if (source != null && form != JsonForm.FIRST) {
+            Value all = reader.matches(source);
+            boolean staysPlain = form == JsonForm.ARRAYS && field != null && field.is(Flag.SORTABLE) && source.isDefinite();
+            if (all == null || !staysPlain || all.text().startsWith("[[")) {
+                return all;
+            }
+        }
+        Value value = source == null ? null : reader.value(source);
         return value != null && field != null && field.type() == FieldType.NUMERIC && !Double.isNaN(value.number())
                 ? Value.of(value.number()) : value;
     }
@@ -133,6 +143,15 @@ final class FoundFields {
         });
     }
 
+    /** As {@link #sortKey}, for a reply. */
+    @Nullable Value shownKey(int document, String name) {
+        return hasArrays() && !isComputed(name) ? field(document, name) : sortKey(document, name);
+    }
+
+    boolean hasArrays() {
+        return form != JsonForm.FIRST;
+    }
+
     /** A known field in the form by which documents are sorted and grouped; null if the document lacks it. */
     @Nullable Value sortKey(int document, String name) {
         Field field = index.definition().field(name);
@@ -144,7 +163,7 @@ final class FoundFields {
             return Double.isNaN(number) ? null : Value.of(number);
         }
         Value value = field(document, name);
-        return value == null ? null : sortable(field, value);
+        return value == null ? null : sortable(field, value.first());
     }
 
     /** A field of the hash as it is stored; null if the document lacks it, or is no hash. */
@@ -159,7 +178,8 @@ final class FoundFields {
 
     /** All fields of the hash, or the document as {@code $} if it is JSON. */
     Map<String, Value> all(int document) {
-        return exists(document) ? reader.all() : Map.of();
+        Value whole = hasArrays() ? field(document, "$") : null;
+        return whole != null ? Map.of("$", whole) : exists(document) ? reader.all() : Map.of();
     }
 
     /** The form of a SORTABLE field by which documents are sorted and grouped. */

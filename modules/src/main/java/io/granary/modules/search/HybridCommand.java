@@ -63,13 +63,14 @@ public final class HybridCommand {
             Matches merged = HybridMerge.of(options, searches.index().definition(), searches.byText(), searches.byVector());
             ReplyForm form = new HybridReply(merged.documents().count(), searches.begunMs());
             Aggregation aggregation = new Aggregation(
-                    options.steps(), documents(call, searches, merged), form, call.keyspace().heapShare(), call.random());
-            return AggregateRequest.whole(searches.index(), aggregation, searches.deadlineMs());
+                    options.steps(), documents(call, searches, merged, options.query.form(call.settings().search())), form,
+                    call.keyspace().heapShare(), call.random());
+            return AggregateRequest.whole(searches.index(), aggregation, options.query.deadline);
         }
     }
 
-    private static FoundDocuments documents(SlotCall call, HybridSearches searches, Matches merged) {
-        FoundFields fields = new FoundFields(searches.index(), merged, searches::text, call.nowMs());
+    private static FoundDocuments documents(SlotCall call, HybridSearches searches, Matches merged, JsonForm form) {
+        FoundFields fields = new FoundFields(searches.index(), merged, searches::text, form, call.nowMs());
         FoundDocuments documents = new FoundDocuments(searches.index(), fields, merged, true, false);
         documents.resume();
         return documents;
@@ -88,7 +89,7 @@ public final class HybridCommand {
             Map<Integer, Value> textOrders = orders(byText);
             Map<Integer, Value> distances = orders(byVector);
             Matches merged = HybridMerge.of(options, index.definition(), byText, byVector);
-            FoundDocuments documents = documents(call, searches, merged);
+            FoundDocuments documents = documents(call, searches, merged, options.query.formOfShards());
             documents.refresh(call.nowMs());
             NeededFields needed = NeededFields.of(options.keysOnly ? LateFields.of(options.steps()).early() : options.steps(), documents);
             ReplyWriter reply = call.reply();

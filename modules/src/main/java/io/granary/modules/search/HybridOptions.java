@@ -1,5 +1,7 @@
 package io.granary.modules.search;
 
+import io.granary.modules.search.query.VectorOptions;
+import io.granary.modules.search.rows.Arrangement;
 import io.granary.modules.search.rows.Documents;
 import io.granary.modules.search.rows.Step;
 import io.granary.modules.search.rows.StepParser;
@@ -25,6 +27,7 @@ final class HybridOptions {
     String vectorField = "";
     private String vector = "";
     int nearest = NEAREST_DEFAULT;
+    VectorOptions effort = VectorOptions.NONE;
     /** The radius of RANGE; NaN if the nearest vectors are wanted. */
     double radius = Double.NaN;
     String filter = "*";
@@ -43,6 +46,7 @@ final class HybridOptions {
         HybridOptions options = new HybridOptions();
         // this command is younger than the other dialects
         options.query.dialect = 2;
+        options.query.scoresTags = false;
         if (!words.take("SEARCH")) {
             throw new CommandException("Missing SEARCH");
         }
@@ -54,7 +58,7 @@ final class HybridOptions {
         while (words.hasNext()) {
             Step step = StepParser.take(words);
             if (step != null) {
-                options.steps.add(step);
+                Arrangement.add(options.steps, step);
             } else if (words.take(Paging.KEYS_ONLY)) {
                 options.keysOnly = true;
             } else if (!options.take(words) && !options.query.takeOfQuery(words)) {
@@ -106,7 +110,9 @@ final class HybridOptions {
                 nearest = words.number("K", 1, Integer.MAX_VALUE);
             } else if (isRange && words.take("RADIUS")) {
                 radius = words.decimal("RADIUS");
-            } else if (words.take(isRange ? "EPSILON" : "EF_RUNTIME")) {
+            } else if (!isRange && words.take("EF_RUNTIME")) {
+                effort = VectorOptions.of(Map.of("ef_runtime", Long.toString(Math.max(1, (long) words.decimal("EF_RUNTIME")))));
+            } else if (isRange && words.take("EPSILON")) {
                 // the search measures all vectors
                 words.decimal(words.previous());
             } else if (words.take(YIELD_SCORE_AS)) {
@@ -156,8 +162,7 @@ final class HybridOptions {
     }
 
     /**
-     * The steps after the searches. Without LOAD, a row has the key and the score. As in FT.SEARCH, a LIMIT before SORTBY counts the sorted
-     * rows, and there are ten rows without LIMIT.
+     * The steps after the searches. Without LOAD, a row has the key and the score. There are ten rows without LIMIT.
      */
     List<Step> steps() {
         List<Step> all = new ArrayList<>();
@@ -168,14 +173,7 @@ final class HybridOptions {
             }
             all.add(new Step.Load(shown));
         }
-        for (Step step : steps) {
-            if (step instanceof Step.SortBy && !all.isEmpty() && all.getLast() instanceof Step.Limit limit) {
-                all.set(all.size() - 1, step);
-                all.add(limit);
-            } else {
-                all.add(step);
-            }
-        }
+        all.addAll(steps);
         if (steps.stream().noneMatch(Step.Limit.class::isInstance)) {
             all.add(new Step.Limit(0, ROWS_DEFAULT));
         }

@@ -11,6 +11,7 @@ import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.VectorOptions;
 import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Field;
+import io.granary.modules.search.schema.VectorForm;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.Scores;
 import io.granary.slots.SlotSet;
@@ -45,19 +46,21 @@ final class HybridSearches implements Progress {
         this.index = index;
         this.options = options;
         begunMs = call.nowMs();
+        options.query.deadline = Deadline.of(call, options.query);
         SearchCommand search = new SearchCommand(call, index, options.query, slots);
         Field field = index.definition().field(options.vectorField);
         if (field == null || field.vector() == null) {
             throw new CommandException("Unknown vector field `" + options.vectorField + "`");
         }
-        text = new ParsedQuery(filter(search, options.text, "SEARCH"), null, options.query.language);
+        text = new ParsedQuery(filter(search, options.text, "SEARCH"), null, search.matching());
         Query filter = filter(search, options.filter, "VSIM");
         DocumentSet within = slots == null ? index.alive() : index.within(slots);
         memory = new RowMemory(call.keyspace().heapShare());
         words = new Part(index.search(text, within, options.query.scorer), null);
         if (Double.isNaN(options.radius)) {
-            Nearest nearest = new Nearest(options.vectorField, options.nearest, options.vector(), VectorOptions.NONE);
-            SteppedSearch begun = index.findNearest(new ParsedQuery(filter, nearest, options.query.language), within, null);
+            VectorOptions effort = field.vector().algorithm() == VectorForm.Algorithm.HNSW ? options.effort : VectorOptions.NONE;
+            Nearest nearest = new Nearest(options.vectorField, options.nearest, options.vector(), effort);
+            SteppedSearch begun = index.findNearest(new ParsedQuery(filter, nearest, search.matching()), within, null);
             if (begun == null) {
                 throw new CommandException("The vector field `" + options.vectorField + "` is not indexed");
             }
@@ -65,7 +68,8 @@ final class HybridSearches implements Progress {
         } else {
             Query range = new Query.VectorRange(
                     options.vectorField, options.radius, options.vector(), VectorOptions.of(Map.of(VectorOptions.DISTANCE_NAME, DISTANCE)));
-            vectors = new Part(index.search(new ParsedQuery(new Query.And(List.of(filter, range)), null, options.query.language), within, null), DISTANCE);
+            ParsedQuery inRange = new ParsedQuery(new Query.And(List.of(filter, range)), null, search.matching());
+            vectors = new Part(index.search(inRange, within, null), DISTANCE);
         }
     }
 
@@ -139,7 +143,7 @@ final class HybridSearches implements Progress {
 
     /** Runs the searches to their end, or until the time is over. Other clients are served meanwhile. */
     void complete(SlotCall call) {
-        while (call.nowMs() <= deadlineMs() && !step()) {
+        while (!options.query.deadline.isOver(call, this) && !step()) {
             if (vectors.search.mayPause()) {
                 call.pause(this);
             }
@@ -165,10 +169,6 @@ final class HybridSearches implements Progress {
 
     long begunMs() {
         return begunMs;
-    }
-
-    long deadlineMs() {
-        return options.query.timeoutMs == 0 ? Long.MAX_VALUE : begunMs + options.query.timeoutMs;
     }
 
     /** The query for words. */

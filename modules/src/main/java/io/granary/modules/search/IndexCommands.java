@@ -12,6 +12,7 @@ import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.resp.ReplyWriter;
+import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 
 /** The commands that create, change and drop indexes. The name of an index counts as a key: it tells in which slot the index lies. */
 public final class IndexCommands {
@@ -89,14 +91,16 @@ public final class IndexCommands {
         if (indexes != null && indexes.find(name) != null) {
             throw new CommandException("Index already exists");
         }
-        Definition definition = Definition.parse(name, Words.of(call.request(), 2).all());
+        Definition definition = Definition.parseNew(name, Words.of(call.request(), 2).all());
         SearchAccess.requirePermission(call, definition, false);
         store(call, definition);
+        Objects.requireNonNull(SearchAccess.indexes(call)).created(name);
     }
 
     /** Stores a definition after it has been checked in full: an index of it can be made. */
     private static void store(SlotCall call, Definition definition) {
         Index.of(definition, call.store()).close();
+        call.require(definition.level());
         new CatalogWriter(call).put(Catalog.INDEX + definition.name(), Catalog.encode(definition.arguments()));
         // the index exists from now on, so that it hears of the next changes
         SearchAccess.indexes(call);
@@ -108,8 +112,16 @@ public final class IndexCommands {
         store(call, index.definition().altered(Words.of(call.request(), 2)));
     }
 
+    /** Whether a request of FT.DROPINDEX also deletes the keys. */
+    public static boolean dropsKeys(Request request) {
+        if (request.count() > 3) {
+            throw new CommandException("ERR wrong number of arguments for 'FT.DROPINDEX' command");
+        }
+        return request.count() > 2 && request.is(2, "DD");
+    }
+
     private static void drop(SlotCall call) {
-        boolean withKeys = call.argc() > 2 && call.is(2, "DD");
+        boolean withKeys = dropsKeys(call.request());
         Index index = withKeys ? SearchAccess.upToDate(call, 1, UNKNOWN_TO_DROP) : SearchAccess.find(call, 1, UNKNOWN_TO_DROP);
         SearchAccess.requirePermission(call, index.definition(), withKeys);
         String name = index.definition().name();

@@ -21,6 +21,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SearchSettings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,7 @@ public final class MergedAggregations implements AutoCloseable {
     private static final CommandException DOES_NOT_EXIST = new CommandException("Cursor does not exist");
 
     private final LongSupplier firstNumber;
+    private final Supplier<SearchSettings> settings;
     /** By the name of the index. */
     private final Map<String, Cursors> cursors = new HashMap<>();
 
@@ -49,8 +52,9 @@ public final class MergedAggregations implements AutoCloseable {
      *
      * @param firstNumber is added to the identifier of each cursor, so that the nodes have different ones
      */
-    public MergedAggregations(LongSupplier firstNumber) {
+    public MergedAggregations(LongSupplier firstNumber, Supplier<SearchSettings> settings) {
         this.firstNumber = firstNumber;
+        this.settings = settings;
     }
 
     /** Refuses a request with a mistake in its options, before any node is asked. */
@@ -69,6 +73,7 @@ public final class MergedAggregations implements AutoCloseable {
     public void begin(
             Request request, Definition definition, AllShards shards, ReplyWriter reply, RandomGenerator random, LongSupplier unixMs) {
         AggregateOptions options = AggregateOptions.parse(Words.of(request, 3));
+        options.query.requireFormat(reply, definition);
         if (options.withCursor) {
             long nowMs = unixMs.getAsLong();
             synchronized (this) {
@@ -76,10 +81,12 @@ public final class MergedAggregations implements AutoCloseable {
                 cursors(definition.name()).requireRoom(nowMs);
             }
         }
-        Paging.write(reply, definition.name(), options.steps, shards, random, (parts, start) -> {
+        Paging.write(reply, definition.name(), options.steps, options.query.formOfShards(), shards, random, (parts, start) -> {
             List<Part> read = parts.stream().map(Part::of).toList();
             DividedSteps steps = DividedSteps.of(options.steps, read.stream().anyMatch(part -> part.nearest != PartialSearch.NO_NEAREST));
-            Aggregation aggregation = start.of(steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply());
+            Aggregation aggregation = start.of(
+                steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply(options.query.expands));
+            aggregation.strict(settings.get().failsOnTimeout());
             begin(aggregation, options, definition, reply, random, unixMs.getAsLong());
         });
     }

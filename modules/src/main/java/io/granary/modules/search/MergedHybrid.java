@@ -65,7 +65,7 @@ public final class MergedHybrid {
     /** @param unixMs the clock */
     public void write(ReplyWriter reply, AllShards shards, RandomGenerator random, LongSupplier unixMs) {
         long begunMs = unixMs.getAsLong();
-        Paging.write(reply, definition.name(), options.steps(), shards, random, (parts, start) -> {
+        Paging.write(reply, definition.name(), options.steps(), options.query.formOfShards(), shards, random, (parts, start) -> {
             try (Aggregation aggregation = merge(parts, start, begunMs)) {
                 MergedAggregations.write(aggregation, Long.MAX_VALUE, reply, random, unixMs.getAsLong());
             }

@@ -1,6 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.rows.ExpandedValues;
 import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
@@ -41,13 +42,8 @@ public final class MergedSearch {
 
     /** The time that the client allows for a request; 0 if it sets none. */
     public static int timeoutMs(Request request) {
-        if (request.is(0, "FT.HYBRID")) {
-            return HybridOptions.parse(Words.of(request, 2)).query.timeoutMs;
-        }
-        if (request.is(0, "FT.SEARCH")) {
-            return SearchOptions.parse(Words.of(request, 3)).timeoutMs;
-        }
-        return request.is(0, "FT.AGGREGATE") ? AggregateOptions.parse(Words.of(request, 3)).timeoutMs : 0;
+        boolean hasQuery = request.is(0, "FT.HYBRID") || request.is(0, "FT.SEARCH") || request.is(0, "FT.AGGREGATE");
+        return hasQuery && request.count() > SearchCommand.QUERY ? Math.max(0, ScoredQuery.of(request).options().timeoutMs) : 0;
     }
 
     /** Whether the rows or their order depend on scores. */
@@ -56,6 +52,7 @@ public final class MergedSearch {
     }
 
     public void write(ReplyWriter reply, AllShards shards) {
+        options.requireFormat(reply, definition);
         Paging.write(reply, Paging.isDeep(options.offset, options.rows), () -> inOneRound(reply, shards), () -> inTwoRounds(reply, shards));
     }
 
@@ -179,8 +176,11 @@ public final class MergedSearch {
             if (reply.buffer().size() >> 20 >= REPLY_MEGABYTES_MAX) {
                 throw new CommandException("The reply is longer than " + REPLY_MEGABYTES_MAX + " MB. Use a lower LIMIT or fewer fields");
             }
-            for (Frame each : row.fields()) {
-                if (each instanceof Frame.Bulk text) {
+            for (int i = 0; i < row.fields().size(); i++) {
+                Frame each = row.fields().get(i);
+                if (options.expands && i % 2 == 1) {
+                    ExpandedValues.write(reply, ValueFrames.present(each));
+                } else if (each instanceof Frame.Bulk text) {
                     reply.bulk(text.bytes());
                 }
             }

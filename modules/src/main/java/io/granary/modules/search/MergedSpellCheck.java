@@ -34,7 +34,7 @@ public final class MergedSpellCheck {
         }
         SimilarWords similar = new SimilarWords(options);
         found.forEach((word, suggestions) -> {
-            if (suggestions != null && !options.included().contains(word)) {
+            if (suggestions != null && !options.excluded().contains(word)) {
                 similar.add(word, suggestions);
             }
         });

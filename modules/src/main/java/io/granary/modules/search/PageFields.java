@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The {@link LateFields} of a page on their way between nodes.
  *
  * <pre>
- * request   FT._FIELDS index [ALL] count source .. key ..
+ * request   FT._FIELDS index [ALL] [ARRAYS | EXPANDED] count source .. key ..
  * reply     [[key, [name, value, ..], value of each source ..], ..]
  * </pre>
  */
@@ -36,9 +36,12 @@ final class PageFields {
     private PageFields() {}
 
     /** Returns what gets the fields of the key at a position: see {@link PageReader#take}. */
-    static IntFunction<@Nullable Merged> of(String index, LateFields late, List<String> keys, AllShards shards) {
+    static IntFunction<@Nullable Merged> of(String index, LateFields late, JsonForm form, List<String> keys, AllShards shards) {
         PageReader reader = new PageReader(keys, shards.share(), (batch, memory) -> {
             List<String> request = new ArrayList<>(late.all() ? List.of(COMMAND, index, ALL) : List.of(COMMAND, index));
+            if (form != JsonForm.FIRST) {
+                request.add(form.name());
+            }
             request.add(Integer.toString(late.fields().size()));
             request.addAll(late.sources());
             request.addAll(batch);
@@ -61,12 +64,13 @@ final class PageFields {
     static void write(SlotCall call, Index index, SlotSet slots) {
         Words words = Words.of(call.request(), 2);
         boolean all = words.take(ALL);
+        JsonForm form = words.take("ARRAYS") ? JsonForm.ARRAYS : words.take("EXPANDED") ? JsonForm.EXPANDED : JsonForm.FIRST;
         List<String> sources = words.list(COMMAND);
         DocumentSet within = index.within(slots);
         DocumentSet none = new DocumentSet(0);
         FoundFields fields = new FoundFields(index, new Matches(none, new Scores(none), null, Map.of()), () -> {
             throw ValueFrames.malformed();
-        }, call.nowMs());
+        }, form, call.nowMs());
         ReplyWriter reply = call.reply();
         long mark = reply.buffer().mark();
         int rows = 0;

@@ -80,7 +80,7 @@ final class Paging {
      * @param merge gets what the shards have sent, and writes the reply
      */
     static void write(
-            ReplyWriter reply, String index, List<Step> steps, AllShards shards, RandomGenerator random,
+            ReplyWriter reply, String index, List<Step> steps, JsonForm json, AllShards shards, RandomGenerator random,
             BiConsumer<List<Frame>, Start> merge) {
         Runnable inOneRound = () -> ask(shards, List.of(), merge,
                 (merged, documents, form) -> new Aggregation(merged, documents, form, shards.share(), random));
@@ -91,7 +91,7 @@ final class Paging {
         }
         write(reply, isDeep(steps), inOneRound, () -> ask(shards, List.of(KEYS_ONLY), merge, (_, documents, form) -> {
             int[] page = late.page(documents, shards.share(), random);
-            documents.readLate(late, page, PageFields.of(index, late, documents.keys(page), shards));
+            documents.readLate(late, page, PageFields.of(index, late, json, documents.keys(page), shards));
             return new Aggregation(late.steps(), documents, form, shards.share(), random);
         }));
     }

@@ -35,7 +35,7 @@ final class PartialAggregation {
         SearchCommand search = new SearchCommand(call, index, options.query, slots);
         ParsedQuery query = search.parse();
         Matches matches = search.find(query, options.addsScores, null);
-        FoundFields fields = new FoundFields(index, matches, () -> query, call.nowMs());
+        FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call.nowMs());
         Nearest nearest = query.nearest();
         boolean byDistance = nearest != null;
         FoundDocuments documents = new FoundDocuments(index, fields, matches, byDistance, options.addsScores);

@@ -58,7 +58,7 @@ public final class ProfileCommand {
 
     private static ProfilePart part(SlotCall call, Index index, DocumentSet within, ProfileOptions options) {
         ParsedQuery query = new SearchCommand(call, index, options.query(), options.text()).parse();
-        return ProfilePart.of(query.filter(), index, within, options.limited());
+        return ProfilePart.of(query, index, within, options.limited());
     }
 
     /** Adds the profile to a reply that begins at the mark. */

@@ -1,6 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.index.Index;
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.DocumentSet;
@@ -22,16 +23,16 @@ record ProfilePart(String type, long documents, List<ProfilePart> parts) {
     private static final int ENTRIES = 3;
 
     /** @param limited whether the reply names only the whole query */
-    static ProfilePart of(Query query, Index index, DocumentSet within, boolean limited) {
-        return of(query, index, within, new int[] {limited ? 1 : PARTS_MAX});
+    static ProfilePart of(ParsedQuery query, Index index, DocumentSet within, boolean limited) {
+        return of(query.filter(), query.matching(), index, within, new int[] {limited ? 1 : PARTS_MAX});
     }
 
     /** @param left how many parts the reply may still name */
-    private static ProfilePart of(Query query, Index index, DocumentSet within, int[] left) {
+    private static ProfilePart of(Query query, Matching matching, Index index, DocumentSet within, int[] left) {
         left[0]--;
         List<? extends Query> children = left[0] > 0 ? query.parts() : List.of();
-        long documents = index.find(new ParsedQuery(query, null), within, null).documents().count();
-        return new ProfilePart(type(query), documents, children.stream().map(part -> of(part, index, within, left)).toList());
+        long documents = index.find(new ParsedQuery(query, null, matching), within, null).documents().count();
+        return new ProfilePart(type(query), documents, children.stream().map(part -> of(part, matching, index, within, left)).toList());
     }
 
     private static String type(Query query) {

@@ -1,6 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.rows.ReplyForm;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.Field.Flag;
@@ -53,7 +54,7 @@ abstract class RowsReply<R> {
             reply.status("total_results");
             reply.integer(total);
             reply.status("warning");
-            reply.array(0);
+            ReplyForm.warnings(reply, options.timedOut);
             return;
         }
         int parts = 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0) + (options.noContent ? 0 : 1);
@@ -134,7 +135,7 @@ abstract class RowsReply<R> {
     private boolean isNumber(Value key) {
         Field field = options.sortBy == null ? null : definition.field(options.sortBy.field());
         return key instanceof Value.Number && (
-                field == null || definition.json() || field.is(Flag.SORTABLE) || options.returned != null);
+                field == null || definition.json() || field.is(Flag.SORTABLE) || options.returned != null || options.noContent);
     }
 
     private void name(String name, boolean named) {

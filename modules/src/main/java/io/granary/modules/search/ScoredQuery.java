@@ -18,10 +18,10 @@ record ScoredQuery(String text, SearchOptions options, boolean isNeeded) {
         String text = SearchText.of(request, 2);
         if (request.is(0, "FT.AGGREGATE")) {
             AggregateOptions options = AggregateOptions.parse(Words.of(request, 3));
-            return new ScoredQuery(text, options.query, options.addsScores && !text.equals("*"));
+            return new ScoredQuery(text, options.query, options.addsScores);
         }
         SearchOptions options = SearchOptions.parse(Words.of(request, 3));
         boolean isOrder = options.rows > 0 && options.sortBy == null && !text.contains("=>[");
-        return new ScoredQuery(text, options, (options.withScores || isOrder) && !text.equals("*"));
+        return new ScoredQuery(text, options, options.withScores || isOrder);
     }
 }

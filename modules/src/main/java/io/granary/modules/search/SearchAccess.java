@@ -77,7 +77,7 @@ final class SearchAccess {
         find(call, argument, refusal);
         Indexes indexes = indexes(call);
         long sinceMs = timeoutMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();
-        while (indexes != null && call.nowMs() - sinceMs <= timeoutMs && indexes.catchUpForSearch()) {
+        while (indexes != null && (call.nowMs() - sinceMs <= timeoutMs || !indexes.areNew()) && indexes.catchUpForSearch()) {
             call.pause(new CatchingUp(sinceMs));
         }
         return find(call, argument, refusal);

@@ -6,6 +6,7 @@ import io.granary.modules.search.Ranking.Ranked;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.index.NearestSearch;
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.QueryParser;
@@ -18,6 +19,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.geo.GeoUnit;
 import java.util.ArrayList;
@@ -89,6 +91,8 @@ public final class SearchCommand {
         }
         Index index = index(call, text, progress);
         SearchOptions options = SearchOptions.parse(Words.of(call.request(), text + 1));
+        options.limitRows(call.settings().search());
+        options.requireFormat(call.reply(), index.definition());
         new SearchCommand(call, index, options, text).run(progress);
     }
 
@@ -102,10 +106,11 @@ public final class SearchCommand {
     }
 
     /** A search with KNN between two of its steps. */
-    private record Paused(NearestSearch search, SearchOptions options, long begunMs) implements Progress {}
+    private record Paused(NearestSearch search, SearchOptions options) implements Progress {}
 
     /** @param progress the steps that the query has taken already, if any */
     void run(@Nullable Progress progress) {
+        options.deadline = Deadline.of(call, options);
         ParsedQuery query = parse();
         if (slots != null && query.nearest() != null) {
             nearest = query.nearest().count();
@@ -114,14 +119,14 @@ public final class SearchCommand {
         }
         NearestSearch search = index.findNearest(query, within(), options.withScores ? options.scorer : null);
         boolean scored = options.rows > 0 && (options.sortBy == null || options.withScores);
-        Matches found = search == null ? find(query, scored, progress) : measure(new Paused(search, options, call.nowMs()));
+        Matches found = search == null ? find(query, scored, progress) : measure(new Paused(search, options));
         reply(found, progress instanceof Finding);
     }
 
     /** Takes the next steps of a search with KNN. If its time is over, the nearest ones so far are the result. */
     private Matches measure(Paused begun) {
-        boolean timedOut = options.timeoutMs > 0 && call.nowMs() - begun.begunMs > options.timeoutMs;
-        while (!timedOut && !begun.search.step()) {
+        options.timedOut = options.deadline.isOver(call, begun);
+        while (!options.timedOut && !begun.search.step()) {
             if (begun.search.mayPause()) {
                 call.pause(begun);
             }
@@ -131,7 +136,7 @@ public final class SearchCommand {
 
     /** @param resumed whether other clients were served since the query began */
     private void reply(Matches matches, boolean resumed) {
-        FoundFields found = new FoundFields(index, matches, this::parse, call.nowMs());
+        FoundFields found = new FoundFields(index, matches, this::parse, form(), call.nowMs());
         Ordering ordering = new Ordering(index, options, matches, found, call.keyspace().heapShare());
         if (resumed) {
             ordering.resume();
@@ -140,6 +145,7 @@ public final class SearchCommand {
     }
 
     private void reply(Ordering ordering) {
+        options.deadline.check(call, ordering);
         while (!step(ordering)) {
             call.pause(ordering);
         }
@@ -172,8 +178,27 @@ public final class SearchCommand {
         WordOptions words = new WordOptions(
                 options.keepsStopWords ? _ -> false : index.stopWords(), options.verbatim, options.inFields,
                 options.slop < 0 ? null : options.slop, options.inOrder);
-        ParsedQuery parsed = QueryParser.parse(query, options.parameters, options.dialect, words);
-        return new ParsedQuery(filtered(parsed.filter()), parsed.nearest(), options.language);
+        ParsedQuery parsed = QueryParser.parse(query, options.parameters, options.dialect(call.settings().search()), words);
+        Query filter = options.scoresTags ? parsed.filter() : withoutTagScores(parsed.filter());
+        return new ParsedQuery(filtered(filter), parsed.nearest(), matching());
+    }
+
+    /** Tags then only add to the score where the query gives them a weight. */
+    private static Query withoutTagScores(Query query) {
+        return switch (query) {
+            case Query.Tags _ -> new Query.Weighted(query, 0);
+            case Query.Weighted _ -> query;
+            default -> query.withParts(SearchCommand::withoutTagScores);
+        };
+    }
+
+    Matching matching() {
+        SearchSettings settings = call.settings().search();
+        return new Matching(options.language, options.expander, options.payload, settings.prefixMin(), settings.expansionsMax());
+    }
+
+    JsonForm form() {
+        return slots == null ? options.form(call.settings().search()) : options.formOfShards();
     }
 
     /**
@@ -184,7 +209,10 @@ public final class SearchCommand {
      */
     Matches find(ParsedQuery query, boolean scored, @Nullable Progress progress) {
         Scorer scorer = scored ? options.scorer : null;
-        Finding finding = progress instanceof Finding begun && begun.index() == index ? begun : new Finding(index.search(query, within(), scorer));
+        Finding finding = progress instanceof Finding begun && begun.index() == index ? begun
+            : new Finding(index.search(query, within(), scorer), Deadline.of(call, options));
+        options.deadline = finding.deadline();
+        options.deadline.check(call, finding);
         while (!finding.search().step()) {
             if (finding.search().mayPause()) {
                 call.pause(finding);

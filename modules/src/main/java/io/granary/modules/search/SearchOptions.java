@@ -1,9 +1,14 @@
 package io.granary.modules.search;
 
+import io.granary.modules.search.query.Matching;
+import io.granary.modules.search.rows.Step;
+import io.granary.modules.search.rows.StepParser;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.text.Scorer;
+import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SearchSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,9 +19,11 @@ import org.jspecify.annotations.Nullable;
 /** The options of FT.SEARCH. */
 final class SearchOptions {
 
-    static final int ROWS_MAX = 1_000_000;
+    static final int ROWS_MAX = SearchSettings.DEFAULT.searchRowsMax();
+    static final int NOT_GIVEN = -1;
     private static final int ROWS_DEFAULT = 10;
     private static final int DIALECT_MAX = 4;
+    private static final int DIALECT_OF_ARRAYS = 3;
     private static final int FIRST_POSITION = 1;
 
     /**
@@ -52,12 +59,23 @@ final class SearchOptions {
     @Nullable String language;
     Scorer scorer = Scorer.BM25STD;
     @Nullable SortBy sortBy;
+    private boolean hasLimit;
     int offset;
     int rows = ROWS_DEFAULT;
     final Map<String, String> parameters = new HashMap<>();
-    int dialect = 1;
+    int dialect = NOT_GIVEN;
+    String expander = Matching.ALL_EXPANDERS;
+    String payload = "";
+    boolean scoresTags = true;
+
+    /** See {@link ShardOptions#ARRAYS}. */
+    private boolean sendsArrays;
     /** 0 for no limit. */
-    int timeoutMs;
+    int timeoutMs = NOT_GIVEN;
+
+    /** Set when the search begins. */
+    Deadline deadline = Deadline.NONE;
+    boolean timedOut;
     boolean expands;
     final Excerpts excerpts = new Excerpts();
 
@@ -68,10 +86,58 @@ final class SearchOptions {
         while (words.hasNext()) {
             int position = all - words.left() + FIRST_POSITION;
             if (!options.takeFlag(words) && !options.takeFilter(words) && !options.takeOfReply(words) && !options.takeOfQuery(words)) {
-                throw new CommandException("Unknown argument `" + words.peek() + "` at position " + position + " for <main>");
+                throw unknown(words, position, "FT.SEARCH", "ADDSCORES");
             }
         }
+        if (options.explainsScore && !options.withScores) {
+            throw new CommandException("EXPLAINSCORE must be accompanied with WITHSCORES");
+        }
         return options;
+    }
+
+    /** @param foreign options that only another command has */
+    static CommandException unknown(Words words, int position, String command, String... foreign) {
+        String option = words.peek().toUpperCase(Locale.ROOT);
+        return new CommandException(List.of(foreign).contains(option) ? option + " is not supported on " + command
+            : "Unknown argument `" + words.peek() + "` at position " + position + " for <main>");
+    }
+
+    int dialect(SearchSettings settings) {
+        return dialect != NOT_GIVEN ? dialect : Math.max(settings.dialect(), expands ? DIALECT_OF_ARRAYS : 1);
+    }
+
+    boolean wantsArrays(SearchSettings settings) {
+        return expands || dialect(settings) >= DIALECT_OF_ARRAYS;
+    }
+
+    /** The form of JSON values for a client. */
+    JsonForm form(SearchSettings settings) {
+        return expands ? JsonForm.EXPANDED : wantsArrays(settings) ? JsonForm.ARRAYS : JsonForm.FIRST;
+    }
+
+    /** The form of JSON values between nodes. */
+    JsonForm formOfShards() {
+        return sendsArrays ? form(SearchSettings.DEFAULT) : JsonForm.FIRST;
+    }
+
+    /** Refuses a FORMAT that the reply cannot have. */
+    void requireFormat(ReplyWriter reply, Definition definition) {
+        if (expands && !(reply.resp3() && definition.json())) {
+            throw new CommandException("EXPAND format is only supported with " + (reply.resp3() ? "JSON" : "RESP3"));
+        } else if (expands && dialect(SearchSettings.DEFAULT) < DIALECT_OF_ARRAYS) {
+            throw new CommandException("EXPAND format requires dialect " + DIALECT_OF_ARRAYS + " or greater");
+        }
+    }
+
+    /** Refuses a LIMIT above the maximum. A lower maximum than the default also ends the page. Returns whether the page has changed. */
+    boolean limitRows(SearchSettings settings) {
+        int max = settings.searchRowsMax();
+        if (rows > max && hasLimit || offset > max) {
+            throw new CommandException((rows > max ? "LIMIT" : "OFFSET") + " exceeds maximum of " + max);
+        }
+        boolean isCut = max < ROWS_MAX && offset + rows > max;
+        rows = isCut ? max - offset : rows;
+        return isCut;
     }
 
     private boolean takeFlag(Words words) {
@@ -93,7 +159,8 @@ final class SearchOptions {
         } else if (words.take("INORDER")) {
             inOrder = true;
         } else {
-            known = false;
+            // the total is always exact
+            known = words.take("WITHCOUNT") || words.take("WITHOUTCOUNT");
         }
         return known;
     }
@@ -105,8 +172,11 @@ final class SearchOptions {
             String max = words.take("FILTER", "a number");
             ranges.add(new Range(field, bound(min), !min.startsWith("("), bound(max), !max.startsWith("(")));
         } else if (words.take("GEOFILTER")) {
+            if (words.left() < 5) {
+                throw new CommandException("GEOFILTER requires 5 arguments");
+            }
             circles.add(new Circle(
-                    words.take("GEOFILTER", "a field"), decimal(words, "GEOFILTER"), decimal(words, "GEOFILTER"), decimal(words, "GEOFILTER"),
+                    words.take("GEOFILTER", "a field"), decimal(words, "<lon>"), decimal(words, "<lat>"), decimal(words, "<radius>"),
                     words.take("GEOFILTER", "a unit").toLowerCase(Locale.ROOT)));
         } else if (words.take("INKEYS")) {
             keys = words.list("INKEYS");
@@ -123,21 +193,36 @@ final class SearchOptions {
             returned = returned(new Words(words.list("RETURN")));
             noContent |= returned.isEmpty();
         } else if (words.take("SORTBY")) {
+            if (sortBy != null) {
+                throw new CommandException("Multiple SORTBY steps are not allowed");
+            }
             String field = words.take("SORTBY", "a field");
             boolean descending = words.take("DESC");
             if (!descending) {
                 words.take("ASC");
             }
             sortBy = new SortBy(field.startsWith("@") ? field.substring(1) : field, descending);
-            if (!words.take("WITHCOUNT")) {
-                words.take("WITHOUTCOUNT");
+            if (words.take("MAX")) {
+                throw new CommandException("SORTBY MAX is not supported by FT.SEARCH");
             }
         } else if (words.take("LIMIT")) {
-            limit(words);
-        } else if (words.take("FORMAT")) {
-            expands = words.take("FORMAT", "STRING or EXPAND").equalsIgnoreCase("EXPAND");
+            Step.Limit limit = StepParser.limit(words);
+            hasLimit = true;
+            offset = (int) limit.offset();
+            rows = (int) limit.count();
         } else {
-            return excerpts.take(words);
+            return takeFormat(words) || excerpts.take(words);
+        }
+        return true;
+    }
+
+    boolean takeFormat(Words words) {
+        if (!words.take("FORMAT")) {
+            return false;
+        }
+        expands = words.take("EXPAND");
+        if (!expands && !words.take("STRING")) {
+            throw new CommandException(words.hasNext() ? "FORMAT " + words.peek() + " is not supported" : "Need an argument for FORMAT");
         }
         return true;
     }
@@ -147,7 +232,7 @@ final class SearchOptions {
         if (words.take("PARAMS")) {
             parameters(new Words(words.list("PARAMS")));
         } else if (words.take("DIALECT")) {
-            dialect = dialect(words);
+            dialect = takeDialect(words);
         } else if (words.take("TIMEOUT")) {
             timeoutMs = words.number("TIMEOUT", 0, Integer.MAX_VALUE);
         } else if (words.take("SLOP")) {
@@ -164,48 +249,27 @@ final class SearchOptions {
                 throw new CommandException("No such scorer " + name);
             }
             scorer = found;
-        } else if (words.take("EXPANDER") || words.take("PAYLOAD")) {
-            words.take(words.previous(), "an argument");
+        } else if (words.take("EXPANDER")) {
+            expander = words.take("EXPANDER", "an argument").toUpperCase(Locale.ROOT);
+        } else if (words.take("PAYLOAD")) {
+            payload = words.take("PAYLOAD", "an argument");
+        } else if (words.take(ShardOptions.ARRAYS)) {
+            sendsArrays = true;
         } else {
             return false;
         }
         return true;
     }
 
-    private static int dialect(Words words) {
+    private static int takeDialect(Words words) {
+        if (!words.hasNext()) {
+            throw new CommandException("Need an argument for DIALECT");
+        }
         try {
             return words.number("DIALECT", 1, DIALECT_MAX);
         } catch (CommandException _) {
             throw new CommandException("DIALECT requires a non negative integer >=1 and <= " + DIALECT_MAX);
         }
-    }
-
-    private void limit(Words words) {
-        if (words.left() < 2) {
-            throw new CommandException("LIMIT requires two arguments");
-        }
-        long first = limit(words.take("LIMIT", "a number"));
-        long count = limit(words.take("LIMIT", "a number"));
-        if (count > ROWS_MAX) {
-            throw new CommandException("LIMIT exceeds maximum of " + ROWS_MAX);
-        }
-        if (first > ROWS_MAX) {
-            throw new CommandException("OFFSET exceeds maximum of " + ROWS_MAX);
-        }
-        offset = (int) first;
-        rows = (int) count;
-    }
-
-    private static long limit(String word) {
-        try {
-            long number = Long.parseLong(word);
-            if (number >= 0) {
-                return number;
-            }
-        } catch (NumberFormatException _) {
-            // refused below
-        }
-        throw new CommandException("LIMIT needs two numeric arguments");
     }
 
     private static List<Returned> returned(Words words) {

@@ -5,6 +5,7 @@ import io.granary.modules.search.SearchOptions.Returned;
 import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
+import io.granary.modules.search.rows.ExpandedValues;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.storage.Scores;
 import io.granary.resp.ReplyWriter;
@@ -23,6 +24,7 @@ final class SearchReply extends RowsReply<Ranked> {
     private final Matches matches;
     private final FoundFields found;
     private final Excerpts.@Nullable Texts texts;
+    private boolean isPart;
 
     /** @param texts what SUMMARIZE and HIGHLIGHT change; null without them */
     SearchReply(
@@ -42,6 +44,7 @@ final class SearchReply extends RowsReply<Ranked> {
 
     /** Writes the rows for the node that merges them with those of other nodes: {@link MergedRow} reads them. */
     void writePart(SlotCall call, List<Ranked> rows, int nearest) {
+        isPart = true;
         reply.array(2 + (long) rows.size());
         reply.integer(matches.documents().count());
         reply.integer(nearest);
@@ -72,7 +75,8 @@ final class SearchReply extends RowsReply<Ranked> {
     @Override
     @Nullable Value payload(Ranked row) {
         String source = options.withPayloads ? index.definition().payloadField() : null;
-        return source == null ? null : found.field(row.document(), source);
+        Value payload = source == null ? null : found.field(row.document(), source);
+        return payload == null ? null : payload.first();
     }
 
     @Override
@@ -83,7 +87,13 @@ final class SearchReply extends RowsReply<Ranked> {
     private void write(Map<String, Value> fields) {
         fields.forEach((name, value) -> {
             SearchText.reply(reply, name);
-            SearchText.reply(reply, value.text());
+            if (!options.expands) {
+                SearchText.reply(reply, value.text());
+            } else if (isPart) {
+                ValueFrames.write(reply, value);
+            } else {
+                ExpandedValues.write(reply, value);
+            }
         });
     }
 
@@ -104,12 +114,14 @@ final class SearchReply extends RowsReply<Ranked> {
         }
         matches.distances().forEach((name, distance) -> add(fields, name, distance, row));
         if (options.sortBy != null && row.key() != null) {
-            Value stored = found.stored(row.document(), options.sortBy.field());
-            fields.putIfAbsent(options.sortBy.field(), stored == null ? row.key() : stored);
+            String name = options.sortBy.field();
+            Value stored = found.hasArrays() ? found.shownKey(row.document(), name) : found.stored(row.document(), name);
+            fields.putIfAbsent(name, shown(name, stored == null ? row.key() : stored));
         }
         fields.keySet().removeIf(this::isHidden);
-        if (texts != null) {
-            found.all(row.document()).forEach((name, value) -> fields.computeIfAbsent(name, _ -> isHidden(name) ? null : texts.show(name, value)));
+        if (texts != null || found.hasArrays()) {
+            found.all(row.document())
+                .forEach((name, value) -> fields.computeIfAbsent(name, _ -> isHidden(name) ? null : shown(name, value)));
             write(fields);
             return fields.size();
         }
@@ -124,12 +136,8 @@ final class SearchReply extends RowsReply<Ranked> {
     }
 
     private void returned(Ranked row, List<Returned> returned, Map<String, Value> fields) {
-        for (Returned each : returned) {
-            Scores distance = matches.distances().get(each.source());
-            if (distance != null) {
-                add(fields, each.name(), distance, row);
-            }
-        }
+        matches.distances().forEach((name, distance) ->
+            returned.stream().filter(each -> each.source().equals(name)).forEach(each -> add(fields, each.name(), distance, row)));
         if (options.sortBy != null) {
             String sorted = options.sortBy.field();
             returned.stream().filter(each -> each.source().equals(sorted)).forEach(each -> add(fields, each, row));
@@ -140,8 +148,12 @@ final class SearchReply extends RowsReply<Ranked> {
     private void add(Map<String, Value> fields, Returned returned, Ranked row) {
         Value value = fields.containsKey(returned.name()) || isHidden(returned.source()) ? null : found.field(row.document(), returned.source());
         if (value != null) {
-            fields.put(returned.name(), texts == null ? value : texts.show(returned.source(), value));
+            fields.put(returned.name(), shown(returned.source(), value));
         }
+    }
+
+    private Value shown(String name, Value value) {
+        return texts == null ? value : texts.show(name, value);
     }
 
     /** Whether a field has a meaning for the index alone. */

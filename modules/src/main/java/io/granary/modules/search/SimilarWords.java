@@ -27,7 +27,6 @@ final class SimilarWords {
     void add(String unknown, Map<String, Integer> found) {
         options.included().stream().filter(word -> SpellCheck.areSimilar(word, unknown, options.changes()))
                 .forEach(word -> found.putIfAbsent(word, 0));
-        options.excluded().forEach(found::remove);
         similar.put(unknown, found);
     }
 

@@ -3,7 +3,9 @@ package io.granary.modules.search;
 import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.modules.search.index.Index;
+import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.DocumentSet;
+import io.granary.modules.search.text.Letters;
 import io.granary.modules.search.text.SpellCheck;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.SlotSet;
@@ -17,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** FT.SPELLCHECK: similar words for the words of a query that an index lacks. Other clients are served between its steps. */
@@ -35,12 +36,12 @@ public final class SpellCheckCommand implements Progress {
                 .keySpec(IndexCommands.NAME));
 
     private final Index index;
-    private final List<String> unknown;
+    private final List<Query.Word> unknown;
     private final int changes;
     private final SimilarWords similar;
-    private SpellCheck present;
+    private @Nullable SpellCheck present;
 
-    private SpellCheckCommand(Index index, List<String> unknown, SpellCheckOptions options) {
+    private SpellCheckCommand(Index index, List<Query.Word> unknown, SpellCheckOptions options) {
         this.index = index;
         this.unknown = unknown;
         changes = options.changes();
@@ -59,10 +60,10 @@ public final class SpellCheckCommand implements Progress {
     private static SpellCheckCommand begin(SlotCall call) {
         Index index = SearchAccess.upToDate(call, 1, IndexCommands.UNKNOWN_TO_DROP);
         SpellCheckOptions options = SpellCheckOptions.parse(call.request(), name -> dictionary(call, name));
-        Set<String> all = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
-        all.removeIf(word -> options.included().contains(word) || SpellCheck.isKnown(index.words(), index.alive(), word));
+        Map<String, Query.Word> all = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
+        all.keySet().removeIf(word -> options.excluded().contains(word) || SpellCheck.isKnown(index.words(), index.alive(), word));
         requireFew(all.size());
-        return new SpellCheckCommand(index, List.copyOf(all), options);
+        return new SpellCheckCommand(index, List.copyOf(all.values()), options);
     }
 
     private static void requireFew(int unknown) {
@@ -81,14 +82,14 @@ public final class SpellCheckCommand implements Progress {
         return all;
     }
 
-    private SpellCheck checkOf(int number) {
-        return new SpellCheck(index.words(), index.alive(), number < unknown.size() ? unknown.get(number) : "", changes);
+    private @Nullable SpellCheck checkOf(int number) {
+        return number < unknown.size() ? new SpellCheck(index.words(), index.alive(), unknown.get(number), changes) : null;
     }
 
     /** Takes a step. Returns whether all words are complete. */
     private boolean step() {
-        if (similar.size() < unknown.size() && present.step()) {
-            similar.add(unknown.get(similar.size()), present.found());
+        if (present != null && present.step()) {
+            similar.add(Letters.lower(unknown.get(similar.size()).term().text()), present.found());
             present = checkOf(similar.size());
         }
         return similar.size() == unknown.size();
@@ -103,18 +104,19 @@ public final class SpellCheckCommand implements Progress {
     static void writePart(SlotCall call, Index index, SlotSet slots) {
         SpellCheckOptions options = SpellCheckOptions.parse(call.request(), _ -> List.of());
         DocumentSet within = index.within(slots);
-        Set<String> words = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
+        Map<String, Query.Word> words = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
         requireFew(words.size());
         ReplyWriter reply = call.reply();
         reply.array(1L + words.size());
         reply.integer(within.count());
-        for (String word : words) {
+        for (Map.Entry<String, Query.Word> asked : words.entrySet()) {
+            String word = asked.getKey();
             if (SpellCheck.isKnown(index.words(), within, word)) {
                 reply.array(1);
                 SearchText.reply(reply, word);
                 continue;
             }
-            SpellCheck check = new SpellCheck(index.words(), within, word, options.changes());
+            SpellCheck check = new SpellCheck(index.words(), within, asked.getValue(), options.changes());
             while (!check.step()) {
                 call.pause(PartialAggregation.NOTHING_KEPT);
             }

@@ -7,9 +7,9 @@ import io.granary.modules.search.text.Letters;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The options of FT.SPELLCHECK.
  *
  * @param changes the most letters in which a similar word differs
- * @param included words that count as known, and are suggested
- * @param excluded words that are not suggested
+ * @param included further words that are suggested
+ * @param excluded words that are not checked
  */
 record SpellCheckOptions(SearchOptions query, int changes, List<String> included, List<String> excluded) {
 
@@ -60,16 +60,16 @@ record SpellCheckOptions(SearchOptions query, int changes, List<String> included
         }
     }
 
-    /** The words of a query, in lower case. */
-    static Set<String> words(Query query) {
-        Set<String> words = new LinkedHashSet<>();
+    /** The words of a query in lower case, each with the first part that has it. */
+    static Map<String, Query.Word> words(Query query) {
+        Map<String, Query.Word> words = new LinkedHashMap<>();
         addWords(query, words);
         return words;
     }
 
-    private static void addWords(Query query, Set<String> words) {
+    private static void addWords(Query query, Map<String, Query.Word> words) {
         switch (query) {
-            case Query.Word word when word.term() instanceof Term.Exact(String text) -> words.add(Letters.lower(text));
+            case Query.Word word when word.term() instanceof Term.Exact(String text) -> words.putIfAbsent(Letters.lower(text), word);
             default -> query.parts().forEach(part -> addWords(part, words));
         }
     }

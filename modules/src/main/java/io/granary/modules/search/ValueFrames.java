@@ -15,6 +15,9 @@ final class ValueFrames {
     private static final char NUMBER = '#';
     private static final char TEXT = '$';
 
+    /** Begins the list for a {@link Value.Json}. No value is sent as an integer. */
+    private static final int JSON = 0;
+
     private ValueFrames() {}
 
     /** @param value null if a document lacks it */
@@ -23,6 +26,12 @@ final class ValueFrames {
             case null -> reply.nullBulk();
             case Value.Number(double number) -> reply.bulk(NUMBER + Double.toString(number));
             case Value.Text(String text) -> SearchText.reply(reply, TEXT + text);
+            case Value.Json(String text, Value first) -> {
+                reply.array(3);
+                reply.integer(JSON);
+                SearchText.reply(reply, text);
+                write(reply, first);
+            }
             case Value.Items items -> {
                 reply.array(items.values().size());
                 items.values().forEach(each -> write(reply, each));
@@ -37,6 +46,8 @@ final class ValueFrames {
     static @Nullable Value read(Frame frame) {
         return switch (frame) {
             case Frame.Null _ -> null;
+            case Frame.Array(var items) when items.size() == 3 && items.getFirst() instanceof Frame.IntegerFrame ->
+                new Value.Json(items.get(1).text(), present(items.get(2)));
             case Frame.Array(var items) -> new Value.Items(items.stream().map(ValueFrames::present).toList());
             case Frame.Bulk bulk -> {
                 String text = bulk.text();
@@ -49,7 +60,7 @@ final class ValueFrames {
         };
     }
 
-    private static Value present(Frame frame) {
+    static Value present(Frame frame) {
         Value value = read(frame);
         return value == null ? Value.Null.NULL : value;
     }

@@ -104,6 +104,11 @@ class RandomTextsTest {
     private static Part ofField(Random random, @Nullable String field) {
         Text text = random.nextInt(4) == 0 ? phrase(random) : pattern(random);
         String query = field == null ? text.query : "@" + field + ":" + text.query;
+        if (field == null && query.contains("$slop")) {
+            // the words of the second field follow those of the first one
+            return new Part(query, hash -> text.expected.test(
+                    Stream.concat(words(hash, "title").stream(), words(hash, "body").stream()).toList()));
+        }
         return new Part(query, hash -> Stream.of("title", "body")
                 .anyMatch(each -> (field == null || each.equals(field)) && text.expected.test(words(hash, each))));
     }

@@ -4,6 +4,7 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.CollectionSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.config.SearchDirectives;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import java.util.List;
@@ -24,6 +25,7 @@ public final class CallSettingsSource {
     private final BooleanSetting lazyServerDelete;
     private final BooleanSetting compressesBitmaps;
     private final CollectionSettings collections;
+    private final SearchDirectives search;
     private volatile CallSettings current;
     private volatile CallSettings ofStream;
 
@@ -47,6 +49,8 @@ public final class CallSettingsSource {
         importMode.onChange(() -> condition.importing(importMode.value()));
         collections = new CollectionSettings(configuration);
         collections.onChange(this::refresh);
+        search = new SearchDirectives(configuration);
+        search.onChange(this::refresh);
         condition.importing(importMode.value());
         refresh();
     }
@@ -60,7 +64,7 @@ public final class CallSettingsSource {
     private CallSettings settings(long stringBytesMax, ExpiredKeys expiredKeys) {
         return new CallSettings(memory.policy(), memoryBytesMax.value(), decayMinutes.intValue(), logFactor.intValue(),
                 stringBytesMax, expiredKeys, lazyExpire.value(), lazyServerDelete.value(),
-                collections.current(), expiredKeys != ExpiredKeys.SEEN && compressesBitmaps.value());
+                collections.current(), expiredKeys != ExpiredKeys.SEEN && compressesBitmaps.value(), search.current());
     }
 
     /** For the calls of clients. */

@@ -19,6 +19,7 @@ public final class Directives {
             new Part("Security", SecurityDirectives.TABLE),
             new Part("Memory", MemoryDirectives.TABLE),
             new Part("Encodings", EncodingDirectives.TABLE),
+            new Part("Search", SearchDirectives.TABLE),
             new Part("Sources", SourceDirectives.TABLE),
             new Part("Persistence", PersistenceDirectives.TABLE),
             new Part("Replication", ReplicationDirectives.TABLE),

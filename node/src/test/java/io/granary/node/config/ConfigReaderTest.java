@@ -221,16 +221,16 @@ class ConfigReaderTest {
         assertThatThrownBy(() -> read("loadmodule /x.so")).hasMessageStartingWith("modules are not supported");
         assertThatThrownBy(() -> read("loadmodule /json/research-tools.so")).hasMessageStartingWith("modules are not supported");
         assertThatThrownBy(() -> read("graph.threads 2")).hasMessage("modules are not supported");
-        assertThatThrownBy(() -> read("search-timeout")).hasMessage("Module config specified without value");
+        assertThatThrownBy(() -> read("search-workers")).hasMessage("Module config specified without value");
     }
 
     @Test
     void theModulesOfRedisAndValkeyAreAcceptedAndTheLogNamesWhatIsLeftOut() throws Exception {
         assertThat(read("loadmodule ./modules/rejson.so", "loadmodule redisbloom.so", "loadmodule /lib/libvalkey_bloom.so").withoutEffect())
                 .isEmpty();
-        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redistimeseries.so", "search-timeout 500",
+        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redistimeseries.so", "search-workers 4",
                 "search-_numeric-compress no", "bf-error-rate 0.001", "json.max-path-limit 128").withoutEffect())
-                .containsExactly("the options of loadmodule redisearch.so", "loadmodule redistimeseries.so", "search-timeout",
+                .containsExactly("the options of loadmodule redisearch.so", "loadmodule redistimeseries.so", "search-workers",
                         "search-_numeric-compress", "bf-error-rate", "json.max-path-limit");
     }
 

@@ -16,6 +16,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
  * @param lazyServerDelete {@code lazyfree-lazy-server-del}: the same for a key that a command removes as a side effect
  * @param limits the largest sizes of collections with Redis's packed encodings
  * @param compressesBitmaps {@code bitmap-default-roaring}: whether commands that write bits create compressed bitmaps
+ * @param search the directives that begin with {@code search-}
  */
 public record CallSettings(
         EvictionPolicy policy,
@@ -27,12 +28,14 @@ public record CallSettings(
         boolean lazyExpire,
         boolean lazyServerDelete,
         CollectionLimits limits,
-        boolean compressesBitmaps) {
+        boolean compressesBitmaps,
+        SearchSettings search) {
 
     /** The default values of redis.conf. */
     public static final CallSettings DEFAULT = new CallSettings(
             EvictionPolicy.NOEVICTION, 0, 1, 10, 512L * 1024 * 1024, ExpiredKeys.REMOVED, false, false,
-            CollectionLimits.DEFAULT, false);
+            CollectionLimits.DEFAULT, false,
+            SearchSettings.DEFAULT);
 
     /** Whether {@code maxmemory} is set. */
     public boolean memoryLimited() {
@@ -61,7 +64,15 @@ public record CallSettings(
     public CallSettings with(ExpiredKeys rule) {
         return new CallSettings(
                 policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, rule, lazyExpire, lazyServerDelete,
-                limits, compressesBitmaps);
+                limits,
+                compressesBitmaps, search);
+    }
+
+    /** The same settings with other ones for searches. */
+    public CallSettings with(SearchSettings other) {
+        return new CallSettings(
+                policy, memoryBytesMax, lfuDecayMinutes, lfuLogFactor, stringBytesMax, expiredKeys, lazyExpire, lazyServerDelete, limits,
+                compressesBitmaps, other);
     }
 
     /** Whether Redis would share its objects for small integers. It does not if each key needs its own access clock. */

@@ -17,7 +17,7 @@ final class LeastRecentlyModifiedTest {
         try (InProcess server = new InProcess(false, 1_700_000_000_000L)) {
             CallSettings d = CallSettings.DEFAULT;
             server.settings(new CallSettings(policy, 1 << 30, d.lfuDecayMinutes(), d.lfuLogFactor(), d.stringBytesMax(),
-                    ExpiredKeys.REMOVED, false, false, d.limits(), false));
+                    ExpiredKeys.REMOVED, false, false, d.limits(), false, d.search()));
             server.ask("SET k 1");
             server.advance(100_000);
             server.ask("GET k");

@@ -351,7 +351,7 @@ public final class InProcess implements Conversation {
         }
         settings(new CallSettings(
                 policy, memoryMax, decayMinutes, settings.lfuLogFactor(), longest, settings.expiredKeys(),
-                settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses));
+                settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses, settings.search()));
     }
 
     /** The limits in the order of the record, one of them replaced. */

@@ -16,6 +16,8 @@ public final class Expression {
      * @param names finds the fields that the expression names
      */
     public static Expression of(String text, Fields.Names names) {
+        // a syntax error comes before that of an unknown field
+        new ExpressionParser(text, _ -> 0).parse();
         return new Expression(new ExpressionParser(text, names).parse());
     }
 

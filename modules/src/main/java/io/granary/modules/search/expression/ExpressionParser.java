@@ -199,6 +199,9 @@ final class ExpressionParser {
     private Term call() {
         int start = at;
         String word = token(NAME);
+        if ("NULL".equals(word)) {
+            return new Term.Constant(Value.Null.NULL);
+        }
         if (word == null || !skip('(')) {
             throw syntaxError(start);
         }
@@ -208,7 +211,11 @@ final class ExpressionParser {
         }
         List<Term> arguments = arguments();
         if (arguments.size() < function.least() || arguments.size() > function.most()) {
-            throw new CommandException("Invalid number of arguments for function '" + function.name() + "'");
+            throw new CommandException(switch (function.name()) {
+                case "split" -> "Invalid number of arguments for split";
+                case "case" -> "Function `case()` requires exactly 3 arguments";
+                default -> "Invalid arguments for function '" + function.name() + "'";
+            });
         }
         if (function.name().equals(TextFunctions.MATCHED_TERMS)) {
             arguments.addFirst(new Term.Field(Fields.MATCHED_TERMS, names.find(Fields.MATCHED_TERMS)));

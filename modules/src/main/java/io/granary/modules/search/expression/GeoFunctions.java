@@ -17,7 +17,9 @@ final class GeoFunctions {
         if (first + second != arguments.count()) {
             throw invalid();
         }
-        return Value.of(position(arguments, 0, first).metersTo(position(arguments, first, second)));
+        double meters = position(arguments, 0, first).metersTo(position(arguments, first, second));
+        // in whole centimeters, as in Redis
+        return Value.of(Math.round(meters * 100) / 100.0);
     }
 
     private static boolean isPair(Value value) {

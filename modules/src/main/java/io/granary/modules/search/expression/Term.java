@@ -25,7 +25,7 @@ sealed interface Term {
             if (value == null) {
                 throw new MissingValueException(name);
             }
-            return value;
+            return value.first();
         }
     }
 

@@ -87,7 +87,8 @@ final class TextFunctions {
             } else if (next == arguments.count()) {
                 throw new CommandException("Not enough arguments for format");
             } else {
-                result.append(arguments.get(next++).text());
+                Value argument = arguments.get(next++);
+                result.append(argument instanceof Value.Null ? "(null)" : argument.text());
                 i++;
             }
             if (result.length() > FORMATTED_BYTES_MAX) {
@@ -109,7 +110,10 @@ final class TextFunctions {
                 if (parts.size() == PARTS_MAX) {
                     throw new CommandException("The result of split has more than " + PARTS_MAX + " parts");
                 }
-                parts.add(Value.of(strip(text, start, i, stripped)));
+                String part = strip(text, start, i, stripped);
+                if (!part.isEmpty()) {
+                    parts.add(Value.of(part));
+                }
                 start = i + 1;
             }
         }
@@ -118,9 +122,10 @@ final class TextFunctions {
 
     /** {@code matched_terms(count)}: the first words that the query has found. */
     private static Value matchedTerms(Arguments arguments) {
-        long count = arguments.count() > 1 ? (long) arguments.number(1) : MATCHED_TERMS_MAX;
-        return arguments.get(0) instanceof Value.Items(List<Value> words)
-                ? new Value.Items(words.stream().limit(Math.clamp(count, 0, MATCHED_TERMS_MAX)).toList()) : Value.Null.NULL;
+        long count = arguments.count() > 1 ? (long) arguments.get(1).number() : 0;
+        return arguments.get(0) instanceof Value.Items(List<Value> words) && !words.isEmpty()
+                ? new Value.Items(words.stream().limit(count > 0 ? Math.min(count, MATCHED_TERMS_MAX) : MATCHED_TERMS_MAX).toList())
+                : Value.Null.NULL;
     }
 
     private static String strip(String text, int start, int end, String stripped) {

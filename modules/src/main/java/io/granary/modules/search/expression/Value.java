@@ -22,6 +22,14 @@ public sealed interface Value {
     /** The fields of a row, which the reducer COLLECT has kept. */
     record Pairs(Map<String, Value> fields) implements Value {}
 
+    /**
+     * All matches of a JSON path, as dialect 3 returns them.
+     *
+     * @param text a JSON array
+     * @param first stands for them in computations
+     */
+    record Json(String text, Value first) implements Value {}
+
     /** What a function returns if it has no result, and what a group has instead of a missing field. */
     enum Null implements Value {
         NULL
@@ -39,12 +47,18 @@ public sealed interface Value {
         return new Number(truth ? 1 : 0);
     }
 
+    /** The value with which steps compute. */
+    default Value first() {
+        return this;
+    }
+
     default boolean isTrue() {
         return switch (this) {
             case Number number -> number.value != 0;
             case Text text -> !text.text.isEmpty();
             case Items items -> !items.values.isEmpty();
             case Pairs pairs -> !pairs.fields.isEmpty();
+            case Json json -> json.first.isTrue();
             case Null _ -> false;
         };
     }
@@ -54,6 +68,7 @@ public sealed interface Value {
         return switch (this) {
             case Number number -> number.value;
             case Text text -> text.text.isEmpty() ? 0 : DoubleParser.parse(text.text);
+            case Json json -> json.first.number();
             case Items _, Pairs _, Null _ -> Double.NaN;
         };
     }
@@ -70,6 +85,7 @@ public sealed interface Value {
             case Text text -> text.text;
             case Items items -> items.values.stream().map(Value::text).collect(Collectors.joining(","));
             case Pairs pairs -> pairs.fields.entrySet().stream().map(each -> each.getKey() + "," + each.getValue().text()).collect(Collectors.joining(","));
+            case Json json -> json.text;
             case Null _ -> "";
         };
     }
@@ -80,16 +96,16 @@ public sealed interface Value {
             case Number number -> number.value == other.number();
             case Text text when other instanceof Text same -> text.text.equals(same.text);
             case Text _ -> other instanceof Number number && number() == number.value;
-            case Items _, Pairs _, Null _ -> equals(other);
+            case Items _, Pairs _, Json _, Null _ -> equals(other);
         };
     }
 
     /** The order of SORTBY, MIN and MAX: numbers, then texts by their bytes, then lists, then null. */
     default int order(Value other) {
-        if (this instanceof Number one && other instanceof Number two) {
+        if (first() instanceof Number one && other.first() instanceof Number two) {
             return one.value == two.value ? 0 : Double.compare(one.value, two.value);
         }
-        if (this instanceof Text one && other instanceof Text two) {
+        if (first() instanceof Text one && other.first() instanceof Text two) {
             return one.text.compareTo(two.text);
         }
         return Integer.compare(rank(), other.rank());
@@ -102,6 +118,7 @@ public sealed interface Value {
             case Items _ -> 2;
             case Pairs _ -> 3;
             case Null _ -> 4;
+            case Json json -> json.first.rank();
         };
     }
 }

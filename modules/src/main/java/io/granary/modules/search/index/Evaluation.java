@@ -1,5 +1,6 @@
 package io.granary.modules.search.index;
 
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.Nearest;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
@@ -18,8 +19,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Evaluation {
 
     private final Index index;
-    private final Map<String, Scores> distances = new HashMap<>();
+    private final Map<String, Scores> distances = new LinkedHashMap<>();
     /** The VECTOR_RANGEs of the query that {@link FilterPreparation} measures. */
     private final IdentityHashMap<Query.VectorRange, RangeMeasure> measured = new IdentityHashMap<>();
 
@@ -39,11 +40,12 @@ final class Evaluation {
     private final @Nullable Scorer scorer;
 
     private final TextSearch words;
+    private final Matching options;
 
-    /** @param language that of the query's words; null for that of the index */
-    Evaluation(Index index, @Nullable String language, @Nullable Scorer scorer) {
+    Evaluation(Index index, Matching options, @Nullable Scorer scorer) {
         this.index = index;
-        words = index.words().search(language);
+        this.options = options;
+        words = index.words().search(options);
         this.scorer = scorer;
     }
 
@@ -58,7 +60,6 @@ final class Evaluation {
         Scoring scoring = scoring(query, scores);
         if (scoring != null) {
             scoring.complete();
-            index.weigh(scores);
         }
         return scores;
     }
@@ -69,7 +70,7 @@ final class Evaluation {
             return null;
         }
         Scoring scoring = words.scoring(scorer, index.alive(), scores);
-        new Relevance(index, this, scoring).add(query, 1, scores.documents());
+        new Relevance(index, this, scoring, scorer, options).add(query, scores);
         return scoring;
     }
 
@@ -160,7 +161,7 @@ final class Evaluation {
                 Shape shape = Shape.parse(text);
                 if (shape == null) {
                     throw new CommandException(
-                            "Invalid shape in the query: it must be a POINT or a POLYGON with at most " + Shape.POINTS_MAX + " points");
+                            "Invalid shape in the query: Expected a POINT or a POLYGON with at most " + Shape.POINTS_MAX + " points");
                 }
                 ShapeIndex shapes = index.fields().shapes(field);
                 yield shapes == null ? new DocumentSet(0) : shapes.find(Relation.valueOf(relation), shape, within);
@@ -168,11 +169,12 @@ final class Evaluation {
             case Query.VectorRange range -> range(range, within);
             case Query.Missing(String field) -> missing(field).and(within);
             case Query.Word word -> words.find(word).and(within);
-            case Query.Phrase phrase -> words.find(phrase).and(within);
+            case Query.Phrase phrase -> all(
+                phrase.words().stream().filter(part -> !(part instanceof Query.Word)).toList(), words.find(phrase).and(within));
         };
     }
 
-    private DocumentSet all(List<Query> parts, DocumentSet within) {
+    private DocumentSet all(List<? extends Query> parts, DocumentSet within) {
         List<Query> ordered = new ArrayList<>(parts);
         ordered.sort(Comparator.comparingInt(Evaluation::cost));
         DocumentSet found = within;
@@ -200,7 +202,7 @@ final class Evaluation {
                 if (term.equals(new Term.Exact("")) && !index.hasFlag(field, Flag.INDEXEMPTY)) {
                     throw new CommandException("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
                 }
-                tags.find(term, found);
+                tags.find(term, options, found);
             }
         }
         return found;

@@ -9,6 +9,9 @@ public final class Failures {
     /** What FT.INFO shows if there was no failure. */
     private static final String NONE = "N/A";
 
+    private static final int EARLY_MAX = 1000;
+    private static final int EARLY_KEY_BYTES_MAX = 256;
+
     /** @param count of the failures; the other values are those of the latest one */
     public record Latest(long count, String error, String key) {
 
@@ -18,7 +21,21 @@ public final class Failures {
     private final Map<String, Latest> byField = new HashMap<>();
     private Latest all = Latest.NOTHING;
 
+    /** The errors by key while the index reads all keys. A key that is written meanwhile is read twice, and must count once. */
+    private final Map<String, String> early = new HashMap<>();
+    private boolean isScanning;
+
+    void scanning(boolean running) {
+        isScanning = running;
+    }
+
     void add(String field, String key, String error) {
+        if (error.equals(early.remove(key))) {
+            return;
+        }
+        if (isScanning && early.size() < EARLY_MAX && key.length() <= EARLY_KEY_BYTES_MAX) {
+            early.put(key, error);
+        }
         all = new Latest(all.count + 1, error, key);
         byField.put(field, new Latest(ofField(field).count + 1, error, key));
     }

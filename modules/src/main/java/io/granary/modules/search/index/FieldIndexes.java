@@ -43,7 +43,9 @@ final class FieldIndexes {
     FieldIndexes(Definition definition, IndexMemory memory, IntFunction<@Nullable KeyReader> keys, @Nullable FieldIndexes former) {
         missingDocuments = new Postings(memory);
         List<Field> texts = definition.fields().stream().filter(field -> field.type() == FieldType.TEXT).toList();
-        words = new TextIndex(memory, texts.stream().map(FieldIndexes::textField).toList(), stopWords(definition), definition.language());
+        words = new TextIndex(
+            memory, texts.stream().map(FieldIndexes::textField).toList(), stopWords(definition), definition.language(),
+            definition.options());
         languageField = definition.languageField() == null ? null : Source.of(definition.languageField(), definition.json());
         for (Field field : definition.fields()) {
             Source source = Source.of(field.source(), definition.json());
@@ -72,7 +74,7 @@ final class FieldIndexes {
     }
 
     private static TextField textField(Field field) {
-        return new TextField(field.name(), field.weight(), !field.is(Flag.NOSTEM), field.is(Flag.INDEXEMPTY));
+        return new TextField(field.name(), field.weight(), !field.is(Flag.NOSTEM), field.is(Flag.INDEXEMPTY), field.phonetic());
     }
 
     /** The words that queries leave out. */
@@ -122,7 +124,7 @@ final class FieldIndexes {
     /** All fields of a key, as the indexes need them. */
     static final class Values {
 
-        private final Map<String, FieldValue<?>> byField = new HashMap<>();
+        private final Map<String, FieldValue<?>> byField = new LinkedHashMap<>();
 
         long textBytes() {
             long bytes = 0;

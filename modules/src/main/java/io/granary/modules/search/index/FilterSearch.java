@@ -45,10 +45,7 @@ public final class FilterSearch implements SteppedSearch {
         if (scoring != null && !scoring.step()) {
             return false;
         }
-        if (scoring != null) {
-            index.weigh(scores);
-            scoring = null;
-        }
+        scoring = null;
         return true;
     }
 

@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** The indexes that still read the keys which were there before them, one after the other. */
 final class FirstScans {
@@ -26,10 +25,12 @@ final class FirstScans {
 
     void add(Index index) {
         scans.add(new FirstScan(index, 0));
+        index.failures().scanning(true);
     }
 
     void remove(Index index) {
         scans.removeIf(scan -> scan.index == index);
+        index.failures().scanning(false);
     }
 
     void clear() {
@@ -47,18 +48,19 @@ final class FirstScans {
     /**
      * Reads some keys for the first index. If there is no memory, this step is repeated.
      *
-     * @param later gets the keys that need more steps
+     * @param later has the keys that are read afterwards anyway, and gets those that need more steps
      */
-    void step(long nowMs, Consumer<String> later) {
+    void step(long nowMs, ChangedKeys later) {
         FirstScan scan = scans.getFirst();
         long cursor = read(scan.index, scan.cursor, nowMs, later);
         scans.remove();
+        scan.index.failures().scanning(cursor != 0);
         if (cursor != 0) {
             scans.addFirst(new FirstScan(scan.index, cursor));
         }
     }
 
-    private long read(Index index, long cursor, long nowMs, Consumer<String> later) {
+    private long read(Index index, long cursor, long nowMs, ChangedKeys later) {
         long next = cursor;
         int read = 0;
         int looked = 0;
@@ -72,9 +74,9 @@ final class FirstScans {
             looked += KEYS_OF_A_STEP;
             for (String key : found) {
                 // a key that has changed since the scan began is a newer document already
-                if (index.document(key) < 0) {
+                if (index.document(key) < 0 && !later.contains(key)) {
                     if (!index.updateInSteps(key, nowMs)) {
-                        later.accept(key);
+                        later.addOnce(key);
                     }
                     read++;
                 }

@@ -10,6 +10,8 @@ import io.granary.slots.geo.GeoPosition;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The positions of a GEO field. A search measures the distance to each of them. */
@@ -17,6 +19,7 @@ final class GeoIndex implements FieldIndex<List<GeoPosition>> {
 
     private static final int LATITUDE = Long.BYTES;
     private static final int POSITION_BYTES = 2 * Long.BYTES;
+    private static final Pattern BETWEEN = Pattern.compile("\\s++,?+\\s*+|,\\s*+");
 
     private final Source source;
     private final MemorySegment segment;
@@ -46,17 +49,23 @@ final class GeoIndex implements FieldIndex<List<GeoPosition>> {
         return found;
     }
 
-    /** Parses {@code lon,lat} or {@code lon lat}. */
+    /** Parses {@code lon,lat} or {@code lon lat}, with any spaces around the numbers. */
     private static GeoPosition parse(String text) throws InvalidFieldException {
-        int between = Math.max(text.indexOf(','), text.indexOf(' '));
-        if (between > 0) {
-            double longitude = NumberInText.parse(text.substring(0, between).strip());
-            double latitude = NumberInText.parse(text.substring(between + 1).strip());
-            if (Math.abs(longitude) <= GeoPosition.LONGITUDE_MAX && Math.abs(latitude) <= GeoPosition.LATITUDE_MAX) {
-                return new GeoPosition(longitude, latitude);
-            }
+        String[] parts = BETWEEN.split(text.strip(), 2);
+        double longitude = coordinate(parts[0]);
+        double latitude = coordinate(parts.length == 2 ? parts[1] : "");
+        if (Math.abs(longitude) > GeoPosition.LONGITUDE_MAX || Math.abs(latitude) > GeoPosition.LATITUDE_MAX) {
+            throw new InvalidFieldException(String.format(Locale.ROOT, "Invalid geo coordinates: %f, %f", longitude, latitude));
         }
-        throw new InvalidFieldException("Invalid geo string");
+        return new GeoPosition(longitude, latitude);
+    }
+
+    private static double coordinate(String text) throws InvalidFieldException {
+        try {
+            return NumberInText.parse(text);
+        } catch (InvalidFieldException _) {
+            throw new InvalidFieldException("Invalid geo string");
+        }
     }
 
     @Override

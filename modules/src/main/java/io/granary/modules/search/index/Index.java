@@ -97,7 +97,12 @@ public final class Index implements AutoCloseable {
         }
         sources = new HashMap<>();
         for (Field field : definition.fields()) {
-            sources.put(field.name(), Source.of(field.source(), definition.json()));
+            try {
+                sources.put(field.name(), Source.of(field.source(), definition.json()));
+            } catch (CommandException _) {
+                throw new CommandException("Invalid JSONPath '" + field.source() + "' in attribute '" + field.name() + "' in index '"
+                    + definition.name() + "'");
+            }
         }
         documents = new DocumentTable(memory, indexed.hasManySlots());
         fields = new FieldIndexes(
@@ -281,7 +286,7 @@ public final class Index implements AutoCloseable {
         Index replaced = former;
         if (replaced != null) {
             fields.lead(replaced.fields);
-            updates.lead();
+            updates.lead(replaced.failures());
             former = null;
             replaced.close();
         }
@@ -347,7 +352,7 @@ public final class Index implements AutoCloseable {
      * @param scorer null if the result needs no scores
      */
     public Matches find(ParsedQuery query, DocumentSet within, @Nullable Scorer scorer) {
-        return new Evaluation(this, query.language(), scorer).run(query, within);
+        return new Evaluation(this, query.matching(), scorer).run(query, within);
     }
 
     /**
@@ -357,9 +362,16 @@ public final class Index implements AutoCloseable {
      */
     public SteppedSearch search(ParsedQuery query, DocumentSet within, @Nullable Scorer scorer) {
         SteppedSearch nearest = findNearest(query, within, scorer);
+        if (nearest != null) {
+            return nearest;
+        }
+        Evaluation evaluation = new Evaluation(this, query.matching(), scorer);
+        if (query.nearest() == null) {
+            return new FilterSearch(this, evaluation, query.filter(), within);
+        }
         // KNN in a field that does not exist finds nothing
-        Query filter = query.nearest() == null ? query.filter() : new Query.None();
-        return nearest == null ? new FilterSearch(this, new Evaluation(this, query.language(), scorer), filter, within) : nearest;
+        evaluation.distances().put(query.nearest().distanceName(), new Scores(new DocumentSet(0)));
+        return new FilterSearch(this, evaluation, new Query.None(), within);
     }
 
     /**
@@ -368,7 +380,8 @@ public final class Index implements AutoCloseable {
      * @param scorer null if the result needs no scores beside the distances
      */
     public @Nullable NearestSearch findNearest(ParsedQuery query, DocumentSet within, @Nullable Scorer scorer) {
-        return query.nearest() == null ? null : new Evaluation(this, query.language(), scorer).nearest(query.nearest(), query.filter(), within);
+        return query.nearest() == null ? null
+            : new Evaluation(this, query.matching(), scorer).nearest(query.nearest(), query.filter(), within);
     }
 
     /** The words that queries leave out. */

@@ -120,14 +120,23 @@ public final class Indexes implements KeyFollower {
         try {
             Index index = Index.of(definition, keys);
             indexes.put(definition.name(), index);
-            if (!definition.options().contains(Option.SKIPINITIALSCAN)) {
-                scans.add(index);
-            }
+            scans.add(index);
         } catch (CommandException _) {
             // a later version has written the definition, or a client
         } catch (MemoryExhaustedException _) {
             // the next search tries again
             definitionsChanged = true;
+        }
+    }
+
+    /**
+     * Applies SKIPINITIALSCAN to an index that a client has just created. An index that is made again, as after a restart, has to read all
+     * keys, because they do not show when they were written.
+     */
+    public void created(String name) {
+        Index index = indexes.get(name);
+        if (index != null && index.definition().options().contains(Option.SKIPINITIALSCAN)) {
+            scans.remove(index);
         }
     }
 
@@ -314,7 +323,7 @@ public final class Indexes implements KeyFollower {
     // -- before a search
 
     /** Whether an index still reads the keys that were there before it. */
-    boolean areNew() {
+    public boolean areNew() {
         return !scans.areDone();
     }
 
@@ -329,7 +338,7 @@ public final class Indexes implements KeyFollower {
         takeLatest(null);
         takeNumbers(null);
         if (!scans.areDone()) {
-            scans.step(nowMs, changes::addOnce);
+            scans.step(nowMs, changes);
             return true;
         }
         boolean applied = true;

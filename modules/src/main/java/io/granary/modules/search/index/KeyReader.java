@@ -23,10 +23,13 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the fields of one key after another. Expired keys and expired fields do not exist for it. */
@@ -36,6 +39,7 @@ public final class KeyReader {
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long NO_HASH = 0;
+    private static final long EXACT_MAX = 1L << 53;
 
     /** The most bytes of a value that is copied to the heap. */
     private static final int VALUE_BYTES_MAX = 1 << 24;
@@ -157,12 +161,37 @@ public final class KeyReader {
         return switch (document.type(at)) {
             case NULL -> null;
             case BOOLEAN -> Value.of(document.isTrue(at) ? "1" : "0");
-            case INTEGER -> document.isUnsigned(at)
-                    ? Value.of(Long.toUnsignedString(document.integer(at))) : Value.of(Long.toString(document.integer(at)));
+            case INTEGER -> integer(document.integer(at), document.isUnsigned(at));
             case NUMBER -> Value.of(document.number(at));
             case STRING -> Value.of(text(document, at));
             case ARRAY, OBJECT -> Value.of(asJson(document, at));
         };
+    }
+
+    /** An integer that a double cannot hold keeps its digits as a text. */
+    private static Value integer(long number, boolean isUnsigned) {
+        if (isUnsigned) {
+            return Value.of(Long.toUnsignedString(number));
+        }
+        return number >= -EXACT_MAX && number <= EXACT_MAX ? Value.of((double) number) : Value.of(Long.toString(number));
+    }
+
+    /** All matches of a path; null if there is none. */
+    public @Nullable Value matches(Source source) {
+        if (document == null || source.path() == null) {
+            return value(source);
+        }
+        long[] found = PathSearch.positions(document, source.path());
+        if (found.length == 0) {
+            return null;
+        }
+        StringJoiner text = new StringJoiner(",", "[", "]");
+        for (long at : found) {
+            requireRoom(text.add(asJson(document, at)).length());
+        }
+        boolean hasElement = document.type(found[0]) == JsonType.ARRAY && document.count(found[0]) > 0;
+        Value first = value(document, hasElement ? document.first(found[0]) : found[0]);
+        return new Value.Json(text.toString(), first == null ? Value.Null.NULL : first);
     }
 
     /** Writes all fields but some as names and values, without a copy on the heap. Returns their number. */
@@ -343,13 +372,17 @@ public final class KeyReader {
             return null;
         }
         if (found.length == 1 && document.type(found[0]) == JsonType.ARRAY) {
-            return elements(document, found[0]);
+            requireFewElements(document, found[0]);
+            found = LongStream.iterate(document.first(found[0]), document::end).limit(document.count(found[0])).toArray();
         }
         double[] numbers = new double[found.length];
-        for (int i = 0; i < found.length; i++) {
-            numbers[i] = number(document, found[i]);
+        int count = 0;
+        for (long at : found) {
+            if (document.type(at) != JsonType.NULL) {
+                numbers[count++] = number(document, at);
+            }
         }
-        return numbers;
+        return count == numbers.length ? numbers : Arrays.copyOf(numbers, count);
     }
 
     private static double[] elements(Document document, long array) throws InvalidFieldException {
@@ -365,7 +398,9 @@ public final class KeyReader {
 
     private static double number(Document document, long at) throws InvalidFieldException {
         JsonType type = document.type(at);
-        if (type != JsonType.INTEGER && type != JsonType.NUMBER) {
+        if (type == JsonType.STRING) {
+            throw new InvalidFieldException("Invalid JSON type: String type can represent only TEXT, TAG, GEO or GEOMETRY field");
+        } else if (type != JsonType.INTEGER && type != JsonType.NUMBER) {
             throw new InvalidFieldException("Invalid JSON type: " + type + " type can't be converted to a number");
         }
         return document.number(at);
@@ -389,13 +424,16 @@ public final class KeyReader {
         List<double[]> vectors = new ArrayList<>();
         for (long at : found) {
             JsonType type = document.type(at);
+            if (type == JsonType.NULL) {
+                continue;
+            }
             if (type != JsonType.ARRAY || document.count(at) != dimension) {
                 throw new InvalidFieldException("Invalid vector length. Expected " + dimension
                         + (type == JsonType.ARRAY ? ", got " + document.count(at) : " numbers"));
             }
             vectors.add(elements(document, at));
         }
-        return vectors;
+        return vectors.isEmpty() ? null : vectors;
     }
 
     /** The positions that the path of a source selects; null if there is none, or only null. */

@@ -38,7 +38,7 @@ final class KeyUpdates {
     private final FieldIndexes fields;
     private final @Nullable KeyCondition condition;
     private final @Nullable Source scoreField;
-    private final Failures failures = new Failures();
+    private Failures failures = new Failures();
     /** The index that this one will replace; null if there is none. */
     private @Nullable Index former;
 
@@ -76,7 +76,8 @@ final class KeyUpdates {
     }
 
     /** The other index is replaced now. */
-    void lead() {
+    void lead(Failures earlier) {
+        failures = earlier;
         former = null;
     }
 
@@ -249,7 +250,7 @@ final class KeyUpdates {
         } catch (CommandException _) {
             // the value is too long to be a number
         }
-        return (float) (number >= 0 && number <= 1 ? number : definition.score());
+        return (float) (number >= 0 && number <= Float.MAX_VALUE ? number : definition.score());
     }
 
     /** Multiplies the scores of a result with those of the documents. */

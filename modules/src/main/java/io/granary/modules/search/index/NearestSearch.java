@@ -5,6 +5,7 @@ import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.BestDocuments;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.Scores;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -164,8 +165,9 @@ public final class NearestSearch implements SteppedSearch {
         for (int i = 0; i < count; i++) {
             distances.add(nearestOnes.document(i), nearestOnes.key(i));
         }
-        Map<String, Scores> named = evaluation.distances();
-        named.put(nearest.distanceName(), distances);
-        return new Matches(found, evaluation.scores(filter, found), distances, named);
+        Map<String, Scores> named = new LinkedHashMap<>(Map.of(nearest.distanceName(), distances));
+        evaluation.distances().forEach(named::putIfAbsent);
+        // before KNN, an asterisk only says that there is no filter
+        return new Matches(found, evaluation.scores(filter instanceof Query.All ? new Query.None() : filter, found), distances, named);
     }
 }

@@ -16,6 +16,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public final class NodeIndexes implements AutoCloseable {
     private final AllKeys keys = new AllKeys();
     private final Indexes indexes = new Indexes(keys);
     private Catalog catalog = Catalog.EMPTY;
+    private final Set<String> announced = ConcurrentHashMap.newKeySet();
     /** What {@link Keyspace#content} was when the indexes were made. */
     private @Nullable Object content;
 
@@ -207,6 +210,11 @@ public final class NodeIndexes implements AutoCloseable {
         indexes.definitionsHaveChanged();
     }
 
+    /** Announces an index that a client has just created, before {@link #define}: see {@link Indexes#created}. From any thread. */
+    public void announce(String name) {
+        announced.add(name);
+    }
+
     /** Notes that clients use the indexes. */
     public void use(long nowMs) {
         indexes.all().forEach(index -> index.use(nowMs));
@@ -231,6 +239,11 @@ public final class NodeIndexes implements AutoCloseable {
             indexes.emptied();
         }
         indexes.refresh(nowMs);
+        for (String name : List.copyOf(announced)) {
+            if (catalog.indexes().containsKey(name) && announced.remove(name) && !taken.incomplete) {
+                indexes.created(name);
+            }
+        }
         if (taken.keysWereEvicted) {
             indexes.expectEvictions();
         }

@@ -101,6 +101,9 @@ final class NumericIndex implements FieldIndex<double[]> {
         double least = includesMin ? min : Math.nextUp(min);
         double most = includesMax ? max : Math.nextDown(max);
         DocumentSet found = new DocumentSet(end);
+        if (!includesMin && min == Double.POSITIVE_INFINITY || !includesMax && max == Double.NEGATIVE_INFINITY) {
+            return found;
+        }
         for (int document = alive.next(0); document < end; document = alive.next(document + 1)) {
             double number = first(document);
             if (number >= least && number <= most) {

@@ -5,6 +5,7 @@ import io.granary.modules.json.path.PathParser;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,9 +16,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record Source(MemorySegment name, int length, @Nullable JsonPath path) {
 
+    private static final Pattern WITHOUT_DOT = Pattern.compile("^\\$(\\w+)(?=[.\\[]|$)");
+
     /** The source of an index on hashes or on JSON documents. Throws the error of an invalid path. */
     public static Source of(String text, boolean json) {
-        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        // Redis reads $name as $.name here. To the commands for JSON, the dollar sign belongs to the name
+        String full = json ? WITHOUT_DOT.matcher(text).replaceFirst("\\$['$1','$0']") : text;
+        byte[] bytes = full.getBytes(StandardCharsets.ISO_8859_1);
         return new Source(Layouts.nativeCopy(bytes), bytes.length, json ? PathParser.parse(bytes, false) : null);
+    }
+
+    /** Whether a key has at most one value there. */
+    public boolean isDefinite() {
+        return path == null || path.isDefinite();
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.modules.search.index;
 
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.Field.Flag;
@@ -121,7 +122,7 @@ final class TagIndex implements FieldIndex<List<String>> {
     }
 
     /** Adds the documents with a tag to a set. */
-    void find(Term term, DocumentSet into) {
+    void find(Term term, Matching options, DocumentSet into) {
         if (term instanceof Term.Exact(String text)) {
             int tag = tags.find(folded(text));
             if (tag >= 0) {
@@ -129,7 +130,8 @@ final class TagIndex implements FieldIndex<List<String>> {
             }
             return;
         }
-        TermMatcher.of(term.with(this::folded)).among(tags).forEach(tag -> postings.addTo(into, tags.data(tag)));
+        TermMatcher.of(term.with(this::folded)).among(tags).limit(options.expansionsOf(term))
+            .forEach(tag -> postings.addTo(into, tags.data(tag)));
     }
 
     /** All tags that a living document has. */

@@ -37,7 +37,7 @@ final class VectorIndex implements FieldIndex<List<double[]>> {
         this.form = form;
         this.keys = keys;
         vectors = former != null ? former.vectors.successor(form, memory)
-                : form.algorithm() == Algorithm.HNSW ? new GraphVectors(form, memory) : new FlatVectors(form, memory);
+                : form.algorithm() != Algorithm.FLAT ? new GraphVectors(form, memory) : new FlatVectors(form, memory);
     }
 
     /** As {@link Vectors#follow}. */

@@ -10,6 +10,7 @@ import java.util.Map;
 final class VectorOptionCheck {
 
     private static final String EFFORT = "ef_runtime";
+    private static final String WINDOW = "search_window_size";
 
     private VectorOptionCheck() {}
 
@@ -17,11 +18,9 @@ final class VectorOptionCheck {
     static void check(VectorOptions options, VectorForm form, boolean unfiltered) {
         for (Map.Entry<String, String> option : options.algorithm().entrySet()) {
             switch (option.getKey()) {
-                case EFFORT, "epsilon" -> {
-                    if (form.algorithm() != Algorithm.HNSW) {
-                        throw new CommandException("Error parsing vector similarity parameters: Invalid option");
-                    }
-                }
+                case EFFORT -> require(form.algorithm() == Algorithm.HNSW);
+                case "epsilon" -> require(form.algorithm() != Algorithm.FLAT);
+                case WINDOW, "use_search_history", "search_buffer_capacity" -> require(form.algorithm() == Algorithm.SVS_VAMANA);
                 case "hybrid_policy", "batch_size" -> {
                     if (unfiltered) {
                         throw new CommandException("Error parsing vector similarity parameters: hybrid query attributes were sent for a "
@@ -29,15 +28,21 @@ final class VectorOptionCheck {
                     }
                 }
                 case "shard_k_ratio" -> { }
-                default -> throw new CommandException("Error parsing vector similarity parameters: Invalid option");
+                default -> require(false);
             }
         }
         effort(options, form);
     }
 
+    private static void require(boolean isKnown) {
+        if (!isKnown) {
+            throw new CommandException("Error parsing vector similarity parameters: Invalid option");
+        }
+    }
+
     /** EF_RUNTIME of the query or of the index; 0 if neither is given. */
     static int effort(VectorOptions options, VectorForm form) {
-        String given = options.algorithm().get(EFFORT);
+        String given = options.algorithm().get(form.algorithm() == Algorithm.SVS_VAMANA ? WINDOW : EFFORT);
         if (given == null) {
             return form.effort();
         }

@@ -20,18 +20,24 @@ final class AttributeParser {
         Double weight = null;
         Integer slop = null;
         boolean inOrder = false;
+        Query words = part;
         for (Map.Entry<String, String> attribute : attributes.entrySet()) {
             String value = attribute.getValue();
             switch (attribute.getKey()) {
                 case "weight" -> weight = valid(attribute, weight(value));
                 case "slop" -> slop = valid(attribute, slop(value));
                 case "inorder" -> inOrder = valid(attribute, truth(value));
-                case "phonetic" -> valid(attribute, truth(value));
+                case "phonetic" -> words = phonetic(part, valid(attribute, truth(value)));
                 default -> throw new CommandException("Invalid attribute " + attribute.getKey());
             }
         }
-        Query near = attributes.containsKey("slop") || attributes.containsKey("inorder") ? Query.near(part, slop, inOrder) : part;
+        Query near = attributes.containsKey("slop") || attributes.containsKey("inorder") ? Query.near(words, slop, inOrder) : words;
         return weight == null || part instanceof Query.None ? near : new Query.Weighted(near, weight);
+    }
+
+    private static Query phonetic(Query part, boolean wanted) {
+        return part instanceof Query.Word word && word.phonetic() == null
+            ? new Query.Word(word.fields(), word.term(), word.verbatim(), wanted) : part.withParts(each -> phonetic(each, wanted));
     }
 
     /** The attributes that come next, by name in lower case. */

@@ -7,12 +7,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param filter  selects the documents
  * @param nearest selects the nearest of these documents; null if the query has no KNN
- * @param language that of its words; null for that of the index
  */
-public record ParsedQuery(Query filter, @Nullable Nearest nearest, @Nullable String language) {
+public record ParsedQuery(Query filter, @Nullable Nearest nearest, Matching matching) {
 
-    /** A query in the language of the index. */
+    /** A query without options. */
     public ParsedQuery(Query filter, @Nullable Nearest nearest) {
-        this(filter, nearest, null);
+        this(filter, nearest, Matching.DEFAULT);
     }
 }

@@ -2,6 +2,7 @@ package io.granary.modules.search.query;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,40 @@ public sealed interface Query {
         };
     }
 
+    /** This part, with a change of each of its {@link #parts}. */
+    default Query withParts(UnaryOperator<Query> change) {
+        // loops need less of the stack than streams, and queries may be deep
+        List<Query> changed = new ArrayList<>();
+        for (Query part : parts()) {
+            changed.add(change.apply(part));
+        }
+        return switch (this) {
+            case And _ -> new And(changed);
+            case Or _ -> new Or(changed);
+            case Not _ -> new Not(changed.getFirst());
+            case Optional _ -> new Optional(changed.getFirst());
+            case Weighted(Query _, double weight) -> new Weighted(changed.getFirst(), weight);
+            case Phrase phrase -> new Phrase(phrase.fields, changed, phrase.slop, phrase.inOrder);
+            default -> this;
+        };
+    }
+
+    /** The words whose places in a text count as those of this part. There are none if a document can match without any word. */
+    default List<Word> placedWords() {
+        if (this instanceof Word word) {
+            return List.of(word);
+        } else if (this instanceof Not || this instanceof Optional) {
+            return List.of();
+        }
+        List<Word> words = new ArrayList<>();
+        for (Query part : parts()) {
+            if (!words.addAll(part.placedWords()) && this instanceof Or) {
+                return List.of();
+            }
+        }
+        return words;
+    }
+
     /** All documents: {@code *}. */
     record All() implements Query {}
 
@@ -32,16 +67,22 @@ public sealed interface Query {
      *
      * @param fields   the names of the fields that count; null for all
      * @param verbatim whether only the word itself counts, not others with the same stem
+     * @param phonetic whether words count that sound alike; null if they do in the fields with PHONETIC
      */
-    record Word(@Nullable List<String> fields, Term term, boolean verbatim) implements Query {}
+    record Word(@Nullable List<String> fields, Term term, boolean verbatim, @Nullable Boolean phonetic) implements Query {
+        public Word(@Nullable List<String> fields, Term term, boolean verbatim) {
+            this(fields, term, verbatim, null);
+        }
+    }
 
     /**
      * The documents in which words stand near each other: {@code "hello world"}. There are no words in {@code ""}.
      *
+     * @param words   with SLOP or INORDER, these may be any parts. All must match, and their {@link #placedWords} must be near
      * @param slop    how many other words may stand between them
      * @param inOrder whether they must have this order
      */
-    record Phrase(@Nullable List<String> fields, List<Word> words, int slop, boolean inOrder) implements Query {}
+    record Phrase(@Nullable List<String> fields, List<? extends Query> words, int slop, boolean inOrder) implements Query {}
 
     /** The documents with one of these tags: {@code @color:{red | green}}. */
     record Tags(String field, List<Term> terms) implements Query {}
@@ -116,13 +157,7 @@ public sealed interface Query {
         if (most == Integer.MAX_VALUE && !inOrder || !(part instanceof And and)) {
             return part;
         }
-        List<Word> words = new ArrayList<>();
-        for (Query each : and.parts) {
-            if (!(each instanceof Word word)) {
-                return part;
-            }
-            words.add(word);
-        }
-        return new Phrase(words.getFirst().fields, List.copyOf(words), most, inOrder);
+        List<Word> words = and.placedWords();
+        return words.size() < 2 ? part : new Phrase(words.getFirst().fields, and.parts, most, inOrder);
     }
 }

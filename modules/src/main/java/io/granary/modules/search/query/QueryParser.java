@@ -141,7 +141,7 @@ public final class QueryParser {
         Query part;
         if (sign == '-' || sign == '~') {
             text.skip(1);
-            Query operand = operand();
+            Query operand = oldDialect && text.next() == '"' ? run() : operand();
             part = operand instanceof Query.None ? operand : sign == '-' ? new Query.Not(operand) : new Query.Optional(operand);
         } else {
             part = primary();
@@ -156,9 +156,11 @@ public final class QueryParser {
     /** What a field, a minus or a tilde applies to, and in dialect 1 an alternative. */
     private Query operand() {
         text.skipSeparators();
-        if (!oldDialect || !text.isAtWord()) {
-            return part();
-        }
+        return oldDialect && text.isAtWord() ? run() : part();
+    }
+
+    /** A part and the words that follow it. */
+    private Query run() {
         List<Query> run = new ArrayList<>();
         do {
             run.add(part());

@@ -27,6 +27,9 @@ final class QueryText {
     /** The most words, tags and numbers of a query. Each needs memory in the heap. */
     static final int WORDS_MAX = 1 << 16;
 
+    /** The most bytes of the parameters in a query. Each use counts, because it may need a copy. */
+    private static final int PARAMETER_BYTES_MAX = 4 << 20;
+
     /** Marks after numbers and other values. */
     private static final String VALUE_ENDS = " \t\n\u000b\f\r,;()[]{}|";
 
@@ -34,6 +37,7 @@ final class QueryText {
     private final Map<String, String> parameters;
     private int at;
     private int words;
+    private int parameterBytes;
 
     /** The last word, which errors repeat. */
     private int wordStart;
@@ -98,9 +102,14 @@ final class QueryText {
 
     /** Skips spaces and separating marks, but not the arrow before attributes or KNN. */
     void skipSeparators() {
-        while (!isAtEnd() && SEPARATORS.indexOf(next()) >= 0 && !isAtArrow()) {
+        while (!isAtEnd() && SEPARATORS.indexOf(next()) >= 0 && !isAtArrow() && !isAtEmptyText()) {
             at++;
         }
+    }
+
+    /** Whether two apostrophes come next that touch no word. */
+    boolean isAtEmptyText() {
+        return text.startsWith("''", at) && (at == 0 || " (:|{%-~".indexOf(text.charAt(at - 1)) >= 0) && "\0 )|}%=".indexOf(next(2)) >= 0;
     }
 
     private boolean isAtArrow() {
@@ -177,6 +186,23 @@ final class QueryText {
         return part.toString();
     }
 
+    /** The text between the two quotes that come next. A backslash before a letter or a digit belongs to it. */
+    String quoted() {
+        count();
+        char quote = text.charAt(at++);
+        StringBuilder part = new StringBuilder();
+        while (next() != quote) {
+            if (isAtEnd()) {
+                throw error();
+            } else if (next() == '\\' && Character.isLetterOrDigit(next(1))) {
+                part.append('\\');
+            }
+            appendUnescaped(part);
+        }
+        at++;
+        return part.toString();
+    }
+
     boolean isAtWildcard() {
         return next() == 'w' && next(1) == '\'';
     }
@@ -193,7 +219,8 @@ final class QueryText {
             skip(next() == '\\' ? 2 : 1);
         }
         at++;
-        return text.substring(start, at - 1);
+        String pattern = text.substring(start, at - 1);
+        return pattern.startsWith("$") ? counted(parameters.getOrDefault(pattern.substring(1), pattern)) : pattern;
     }
 
     private void count() {
@@ -222,6 +249,15 @@ final class QueryText {
 
     // -- parameters
 
+    /** Whether a parameter comes next that the request has. */
+    boolean isAtKnownParameter() {
+        int end = at + 1;
+        while (end < text.length() && NAME_ENDS.indexOf(text.charAt(end)) < 0) {
+            end++;
+        }
+        return next() == '$' && parameters.containsKey(text.substring(at + 1, end));
+    }
+
     /** The value of the parameter whose name comes next, after its dollar sign. */
     String parameter() {
         expect("$");
@@ -231,7 +267,15 @@ final class QueryText {
         if (value == null) {
             throw new CommandException("No such parameter `" + name + "`");
         }
-        return value;
+        return counted(value);
+    }
+
+    private String counted(String parameter) {
+        parameterBytes += parameter.length();
+        if (parameterBytes > PARAMETER_BYTES_MAX) {
+            throw new CommandException("Query uses more than " + PARAMETER_BYTES_MAX + " bytes of parameters");
+        }
+        return parameter;
     }
 
     /** The value of an option or attribute. It may be a parameter. */
@@ -241,7 +285,7 @@ final class QueryText {
             return parameter();
         }
         int start = at;
-        while (!isAtEnd() && VALUE_ENDS.indexOf(next()) < 0) {
+        while (!isAtEnd() && VALUE_ENDS.indexOf(next()) < 0 && !text.startsWith("..", at)) {
             at++;
         }
         if (at == start) {
@@ -251,9 +295,12 @@ final class QueryText {
         return text.substring(start, at);
     }
 
-    /** The next number. It may be a parameter. */
+    /** The next number. It may be a parameter, also with a sign. */
     double number() {
         skipSpaces();
+        if (next(1) == '$' && (next() == '-' || next() == '+')) {
+            return text.charAt(at++) == '-' ? -number() : number();
+        }
         int start = at;
         boolean isParameter = next() == '$';
         String value = value();

@@ -5,11 +5,12 @@ import static java.lang.Double.POSITIVE_INFINITY;
 
 import io.granary.slots.command.CommandException;
 import io.granary.slots.geo.GeoUnit;
+import java.util.List;
 
 /** Parses ranges of numbers, and circles on the earth. */
 final class RangeParser {
 
-    private static final double LATITUDE_MAX = 85.05112878;
+    private static final double LATITUDE_MAX = 90;
     private static final int LONGITUDE_MAX = 180;
 
     private RangeParser() {}
@@ -19,7 +20,10 @@ final class RangeParser {
         if (text.accept("==")) {
             return equal(field, text.number());
         } else if (text.accept("!=")) {
-            return new Query.Not(equal(field, text.number()));
+            double number = text.number();
+            return new Query.Or(List.of(
+                new Query.NumericRange(field, NEGATIVE_INFINITY, true, number, false),
+                new Query.NumericRange(field, number, false, POSITIVE_INFINITY, true)));
         } else if (text.accept(">=")) {
             return new Query.NumericRange(field, text.number(), true, POSITIVE_INFINITY, true);
         } else if (text.accept("<=")) {
@@ -58,7 +62,9 @@ final class RangeParser {
     /** Skips the space after a value, and the closing bracket if it comes next. */
     private static boolean isLast(QueryText text) {
         text.skipSpaces();
-        text.accept(",");
+        if (!text.accept(",")) {
+            text.accept("..");
+        }
         text.skipSpaces();
         return text.accept("]");
     }

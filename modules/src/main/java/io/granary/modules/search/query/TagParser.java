@@ -9,7 +9,7 @@ import java.util.List;
  */
 final class TagParser {
 
-    private static final String ENDS = "|}";
+    private static final String ENDS = "*$|}";
 
     private TagParser() {}
 
@@ -27,25 +27,38 @@ final class TagParser {
     }
 
     private static Term tag(QueryText text) {
-        if (text.next() == '$') {
-            return new Term.Exact(text.parameter());
-        } else if (text.accept("\"")) {
-            String tag = text.until("\"");
-            text.skip(1);
-            return new Term.Exact(tag);
-        } else if (text.isAtWildcard()) {
+        if (text.isAtWildcard()) {
             return new Term.Wildcard(text.wildcard());
         }
         boolean anyBeginning = text.accept("*");
-        String tag = text.until("*" + ENDS);
-        boolean anyEnd = text.accept("*");
-        if (!anyEnd) {
-            tag = tag.stripTrailing();
+        boolean isParameter = text.next() == '$';
+        String tag = text.next() == '"' || text.isAtEmptyText() ? text.quoted() : unquoted(text);
+        if (text.accept("*")) {
+            return anyBeginning ? new Term.Contains(tag) : new Term.Prefix(tag);
         }
-        if (tag.isEmpty()) {
+        // as a pattern, an empty parameter is no error in a field without INDEXEMPTY
+        return anyBeginning ? new Term.Suffix(tag) : isParameter && tag.isEmpty() ? new Term.Wildcard(tag) : new Term.Exact(tag);
+    }
+
+    /** Words and parameters. After the first word, a dollar sign is an ordinary mark unless a parameter has the name. */
+    private static String unquoted(QueryText text) {
+        int start = text.position();
+        StringBuilder tag = new StringBuilder(text.next() == '$' ? text.parameter() : "");
+        String words = ENDS.indexOf(text.next()) < 0 ? text.until(ENDS) : "";
+        while (text.next() == '$') {
+            tag.append(words);
+            if (words.endsWith(" ") && text.isAtKnownParameter()) {
+                tag.append(text.parameter());
+            } else {
+                tag.append('$');
+                text.skip(1);
+            }
+            words = text.until(ENDS);
+        }
+        if (text.position() == start) {
             throw text.error();
         }
-        return anyBeginning && anyEnd ? new Term.Contains(tag)
-                : anyBeginning ? new Term.Suffix(tag) : anyEnd ? new Term.Prefix(tag) : new Term.Exact(tag);
+        boolean keepsSpace = text.next() == '*' || text.next(-2) == '\\';
+        return tag.append(keepsSpace ? words : words.stripTrailing()).toString();
     }
 }

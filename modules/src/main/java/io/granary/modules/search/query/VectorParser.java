@@ -1,5 +1,6 @@
 package io.granary.modules.search.query;
 
+import io.granary.resp.DoubleText;
 import io.granary.slots.command.CommandException;
 import java.util.HashMap;
 import java.util.Locale;
@@ -14,7 +15,8 @@ final class VectorParser {
     static Query range(String field, QueryText text) {
         double radius = text.number();
         if (!(radius >= 0)) {
-            throw new CommandException("Error parsing vector similarity query: negative radius (" + radius + ") given in a range query");
+            throw new CommandException(
+                "Error parsing vector similarity query: negative radius (" + DoubleText.of(radius) + ") given in a range query");
         }
         String vector = text.parameter();
         text.expect("]");
@@ -45,7 +47,9 @@ final class VectorParser {
 
     private static int count(QueryText text) {
         double count = text.number();
-        if (count != (int) count || count < 0) {
+        if (count > Integer.MAX_VALUE) {
+            throw new CommandException("KNN K parameter is too large, must not exceed " + Integer.MAX_VALUE);
+        } else if (count != (int) count || count < 0) {
             throw text.error();
         }
         return (int) count;

@@ -35,7 +35,7 @@ final class WordParser {
     /** What comes next. It is {@link Query.None} for a stop word. */
     Query next() {
         return switch (text.next()) {
-            case '"' -> phrase();
+            case '"', '\'' -> quoted();
             case '%' -> word(fuzzy());
             case '*' -> word(ending());
             default -> text.isAtWildcard() ? word(new Term.Wildcard(text.wildcard())) : beginning();
@@ -52,7 +52,11 @@ final class WordParser {
     }
 
     private String required() {
-        if (!text.isAtWord()) {
+        if (text.next() == '$') {
+            return text.parameter();
+        } else if (text.next() == '"' || text.isAtEmptyText()) {
+            return text.quoted();
+        } else if (!text.isAtWord()) {
             throw text.error();
         }
         return text.word();
@@ -78,6 +82,24 @@ final class WordParser {
         return new Term.Fuzzy(word, changes);
     }
 
+    /** A phrase, or the beginning of a word: {@code "e-ma"*}. */
+    private Query quoted() {
+        int start = text.position();
+        String quoted = text.quoted();
+        if (text.next() == '*' && !Character.isLetterOrDigit(text.next(1))) {
+            text.skip(1);
+            return word(new Term.Prefix(quoted));
+        } else if (quoted.isEmpty()) {
+            return emptyText();
+        }
+        text.returnTo(start);
+        return phrase();
+    }
+
+    private Query emptyText() {
+        return new Query.Phrase(fields, List.of(), 0, true);
+    }
+
     /** The words between quotes. Other marks only separate them there. */
     private Query phrase() {
         text.skip(1);
@@ -96,7 +118,13 @@ final class WordParser {
 
     /** The words of a parameter. Its marks only separate them. */
     Query parameter() {
-        QueryText value = new QueryText(text.parameter(), Map.of());
+        String given = text.parameter();
+        if (text.accept("*")) {
+            return word(new Term.Prefix(given));
+        } else if (given.isEmpty()) {
+            return emptyText();
+        }
+        QueryText value = new QueryText(given, Map.of());
         List<Query> words = new ArrayList<>();
         while (!value.isAtEnd()) {
             if (!value.isAtWord()) {

@@ -10,7 +10,7 @@ import io.granary.resp.ReplyWriter;
  * RESP3  {attributes: [], format: STRING, results: [{extra_attributes: {name: value}, values: []}, ..], total_results: count, warning: []}
  * </pre>
  */
-public final class AggregateReply implements ReplyForm {
+public record AggregateReply(boolean expands) implements ReplyForm {
 
     private static final int ENTRIES = 5;
 
@@ -21,7 +21,7 @@ public final class AggregateReply implements ReplyForm {
             reply.status("attributes");
             reply.array(0);
             reply.status("format");
-            reply.status("STRING");
+            reply.status(expands ? "EXPAND" : "STRING");
             reply.status("results");
         }
     }

@@ -30,6 +30,7 @@ public final class Aggregation implements AutoCloseable {
     private @Nullable NativeBytes earlier;
     private long rows;
     private boolean timedOut;
+    private boolean isStrict;
 
     /** Throws the error of the first step that cannot run. */
     public Aggregation(List<Step> steps, Documents documents, ReplyForm form, HeapShare share, RandomGenerator random) {
@@ -51,6 +52,11 @@ public final class Aggregation implements AutoCloseable {
         LAST
     }
 
+    /** Sets whether a missing field is an error in any row, because the client wants no partial results. */
+    public void strict(boolean wanted) {
+        isStrict = wanted;
+    }
+
     /** The time of the request is over: the next step writes what is there. */
     public void timeOut() {
         timedOut = true;
@@ -66,7 +72,7 @@ public final class Aggregation implements AutoCloseable {
         documents.refresh(nowMs);
         run.proceed(random);
         long start = reply.buffer().mark();
-        RowReply out = new RowReply(reply, pipeline.names(), form.wrapsRows(reply));
+        RowReply out = new RowReply(reply, pipeline.names(), form);
         form.begin(reply);
         long mark = reply.buffer().mark();
         Row row = null;
@@ -104,7 +110,7 @@ public final class Aggregation implements AutoCloseable {
         try {
             return pipeline.next();
         } catch (MissingValueException missing) {
-            if (rows == 0) {
+            if (rows == 0 || isStrict) {
                 throw missing;
             }
             return null;

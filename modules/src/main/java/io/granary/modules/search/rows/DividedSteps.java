@@ -59,7 +59,7 @@ public record DividedSteps(List<Step> atNodes, List<Step> merged, boolean groupe
     }
 
     private static boolean isForEachRow(Step step) {
-        return !(step instanceof Step.GroupBy || step instanceof Step.SortBy || step instanceof Limit);
+        return !(step instanceof Step.GroupBy || step instanceof Step.SortBy || step instanceof Limit || step instanceof Step.Count);
     }
 
     private static Limit firstOf(Limit limit) {

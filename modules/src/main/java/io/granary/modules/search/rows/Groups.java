@@ -65,7 +65,7 @@ final class Groups implements Rows {
         }
         Value value = row.get(columns[index]);
         if (value instanceof Value.Items items) {
-            for (Value each : items.values()) {
+            for (Value each : items.values().isEmpty() ? List.<Value>of(Value.Null.NULL) : items.values()) {
                 key[index] = each;
                 add(row, index + 1, key);
             }

@@ -54,7 +54,7 @@ public record NeededFields(List<String> sortKeys, List<String> fields, boolean a
                 named.addAll(groupBy.names());
                 groupBy.reductions().forEach(reduction -> reduction.arguments().stream().map(Step::name).forEach(named::add));
             }
-            case Step.Load _, Step.LoadAll _, Step.Reserve _, Step.LoadLate _, Step.Limit _ -> { }
+            case Step.Load _, Step.LoadAll _, Step.Reserve _, Step.LoadLate _, Step.Limit _, Step.Count _ -> { }
         }
         return named;
     }

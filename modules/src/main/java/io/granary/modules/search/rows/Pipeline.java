@@ -91,6 +91,7 @@ final class Pipeline {
                 Expression condition = Expression.of(filter.expression(), this::operand);
                 filter(row -> condition.evaluate(row).isTrue());
             }
+            case Step.Count _ -> count(following);
             case Step.GroupBy groupBy -> group(groupBy);
             case Step.SortBy sortBy -> sort(sortBy, following);
             case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count());
@@ -211,6 +212,18 @@ final class Pipeline {
             throw new CommandException("Property is not present in document or pipeline: `" + name + "`");
         }
         return column;
+    }
+
+    private void count(@Nullable Step following) {
+        long[] arrived = new long[1];
+        each(_ -> arrived[0]++);
+        sort(new Step.SortBy(List.of(), 0), following);
+        Rows source = rows;
+        rows = () -> {
+            Row row = source.next();
+            run.count = arrived[0];
+            return row;
+        };
     }
 
     private void sort(Step.SortBy sortBy, @Nullable Step following) {

@@ -46,7 +46,9 @@ final class Reducers {
                 yield () -> new Statistics(column, false, Statistics::figures);
             }
             case "COUNT" -> {
-                requireCount(reduction, 0, 0);
+                if (!reduction.arguments().isEmpty()) {
+                    throw new CommandException("Count accepts 0 values only");
+                }
                 yield Count::new;
             }
             case "SUM" -> statistics(reduction, merges, Statistics::sum);

@@ -17,6 +17,11 @@ public interface ReplyForm {
     /** Whether the fields of a row are an entry of a map. */
     boolean wrapsRows(ReplyWriter reply);
 
+    /** Whether numbers and JSON are values of RESP3, not texts. */
+    default boolean expands() {
+        return false;
+    }
+
     /** Writes what follows the rows. */
     void end(ReplyWriter reply, long count, boolean timedOut, long nowMs);
 

@@ -73,6 +73,7 @@ final class Row implements Fields {
             case Value.Text text -> 64 + text.text().length();
             case Value.Items items -> 40 + items.values().stream().mapToLong(each -> FIELD_BYTES + bytes(each)).sum();
             case Value.Pairs pairs -> 64 + pairs.fields().values().stream().mapToLong(each -> ENTRY_BYTES + bytes(each)).sum();
+            case Value.Json json -> 64 + json.text().length() + bytes(json.first());
             case Value.Null _ -> 0;
         };
     }

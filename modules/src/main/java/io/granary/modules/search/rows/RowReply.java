@@ -12,15 +12,14 @@ final class RowReply {
     private final List<String> names;
 
     private final boolean wraps;
+    private final boolean expands;
 
-    /**
-     * @param names those of the columns
-     * @param wraps whether the fields of a row are an entry of a map
-     */
-    RowReply(ReplyWriter reply, List<String> names, boolean wraps) {
+    /** @param names those of the columns */
+    RowReply(ReplyWriter reply, List<String> names, ReplyForm form) {
         this.reply = reply;
         this.names = names;
-        this.wraps = wraps;
+        wraps = form.wrapsRows(reply);
+        expands = form.expands();
     }
 
     void write(Row row) {
@@ -66,7 +65,8 @@ final class RowReply {
                 pairs.fields().forEach(this::write);
             }
             case Value.Null _ -> reply.nullBulk();
-            case Value.Number _, Value.Text _ -> reply.bulk(value.text());
+            case Value.Number _, Value.Json _ when expands -> ExpandedValues.write(reply, value);
+            case Value.Number _, Value.Text _, Value.Json _ -> reply.bulk(value.text());
         }
     }
 }

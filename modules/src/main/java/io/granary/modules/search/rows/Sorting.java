@@ -60,7 +60,7 @@ final class Sorting implements Rows {
     /** The value of a column; null is the last one in the order of all values. */
     private static Value value(Row row, int column) {
         Value value = row.get(column);
-        return value == null ? Value.Null.NULL : value;
+        return value == null ? Value.Null.NULL : value.first();
     }
 
     @Override

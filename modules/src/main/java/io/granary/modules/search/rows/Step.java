@@ -59,4 +59,7 @@ public sealed interface Step {
 
     /** {@code LIMIT}: skips rows, and keeps some of the next ones. */
     record Limit(long offset, long count) implements Step {}
+
+    /** For WITHCOUNT: the number in the reply is that of all rows which arrive here. */
+    record Count() implements Step {}
 }

@@ -20,6 +20,10 @@ public final class StepParser {
     /** Takes the next step; returns null, and takes nothing, if another option follows. */
     public static @Nullable Step take(Words words) {
         if (words.take("LOAD")) {
+            if (!words.hasNext() || !words.peek().matches("\\*|[-+]?\\d+")) {
+                throw new CommandException("Bad arguments for LOAD: Expected "
+                    + (words.hasNext() ? "number of fields or `*`" : "an argument, but none provided"));
+            }
             return words.take("*") ? new Step.LoadAll() : new Step.Load(loaded(new Words(words.list("LOAD"))));
         }
         if (words.take("APPLY")) {
@@ -76,7 +80,8 @@ public final class StepParser {
         return keys;
     }
 
-    private static Step limit(Words words) {
+    /** Takes the numbers after LIMIT. They are lowered so that their sum is an {@code int}: no index has more documents. */
+    public static Step.Limit limit(Words words) {
         if (words.left() < 2) {
             throw new CommandException("LIMIT requires two arguments");
         }
@@ -85,9 +90,9 @@ public final class StepParser {
 
     private static int number(String word) {
         try {
-            int number = Integer.parseInt(word);
+            long number = Long.parseLong(word);
             if (number >= 0) {
-                return number;
+                return (int) Math.min(number, Integer.MAX_VALUE / 2);
             }
         } catch (NumberFormatException _) {
             // refused below

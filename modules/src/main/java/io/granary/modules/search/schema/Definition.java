@@ -1,7 +1,9 @@
 package io.granary.modules.search.schema;
 
+import io.granary.modules.search.schema.VectorForm.Algorithm;
 import io.granary.slots.Slot;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -44,6 +46,12 @@ public record Definition(
     private static final int FIELDS_MAX = 1024;
     private static final int TEXT_FIELDS_MAX = 128;
 
+    /** With more TEXT fields, an index has the option MAXTEXTFIELDS. */
+    private static final int FEW_TEXT_FIELDS = 32;
+
+    /** An option that has no effect in Redis either. */
+    private static final String OBSOLETE = "NOSCOREIDX";
+
     /** What an option before SCHEMA sets. */
     private static final class Draft {
 
@@ -82,7 +90,7 @@ public record Definition(
                 words.take("INDEXALL", "ENABLE or DISABLE");
             } else if (words.take("TEMPORARY")) {
                 idleSecondsMax = words.number("TEMPORARY", 1, Integer.MAX_VALUE);
-            } else if (!takeOption(words)) {
+            } else if (!takeOption(words) && !words.take(OBSOLETE)) {
                 throw new CommandException("Unknown argument `" + words.peek() + "`");
             }
         }
@@ -91,6 +99,9 @@ public record Definition(
             for (Option each : Option.values()) {
                 if (words.take(each.name())) {
                     options.add(each);
+                    if (each == Option.NOOFFSETS) {
+                        options.add(Option.NOHL);
+                    }
                     return true;
                 }
             }
@@ -113,15 +124,33 @@ public record Definition(
             draft.take(words);
         }
         if (!words.hasNext()) {
-            throw new CommandException("No schema found");
+            boolean hasSchema = !arguments.isEmpty() && words.previous().equalsIgnoreCase("SCHEMA");
+            throw new CommandException(hasSchema ? "Fields arguments are missing" : "No schema found");
         }
         List<Field> fields = new ArrayList<>();
         while (words.hasNext()) {
             fields.add(Field.parse(words, draft.json));
         }
+        if (fields.stream().filter(field -> field.type() == FieldType.TEXT).count() > FEW_TEXT_FIELDS) {
+            draft.options.add(Option.MAXTEXTFIELDS);
+        }
         return new Definition(
                 name, List.copyOf(arguments), draft.json, draft.prefixes, draft.filter, draft.language, draft.languageField, draft.score,
                 draft.scoreField, draft.payloadField, draft.options, draft.stopWords, draft.idleSecondsMax, checked(fields));
+    }
+
+    /** As {@link #parse}, for an index that a client creates. */
+    public static Definition parseNew(String name, List<String> arguments) {
+        Definition definition = parse(name, arguments);
+        definition.fields.forEach(Field::requireUseful);
+        return definition;
+    }
+
+    /** The level that a node needs to read this definition. */
+    public FeatureLevel level() {
+        boolean isNew = arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
+            || fields.stream().anyMatch(field -> field.vector() != null && field.vector().algorithm() == Algorithm.SVS_VAMANA);
+        return isNew ? FeatureLevel.RELEASE_7 : FeatureLevel.BASE;
     }
 
     /** The definition with the fields that FT.ALTER adds. */
@@ -135,7 +164,9 @@ public record Definition(
         }
         List<String> all = new ArrayList<>(arguments);
         all.addAll(request.rest());
-        return parse(name, all);
+        Definition altered = parse(name, all);
+        altered.fields.stream().skip(fields.size()).forEach(Field::requireUseful);
+        return altered;
     }
 
     private static List<Field> checked(List<Field> fields) {

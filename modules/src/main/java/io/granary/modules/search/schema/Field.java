@@ -15,10 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param weight of a TEXT field
  * @param separator of a TAG field; 0 for none
  * @param flat whether the coordinates of a GEOSHAPE field are on a plane, not on the earth
+ * @param phonetic whether a query also finds words that sound alike
  * @param vector null unless this is a VECTOR field
  */
 public record Field(
-        String source, String name, FieldType type, Set<Flag> flags, double weight, char separator, boolean flat, @Nullable VectorForm vector) {
+        String source, String name, FieldType type, Set<Flag> flags, double weight, char separator, boolean flat, boolean phonetic,
+        @Nullable VectorForm vector) {
 
     /** The options without a value, in the order of FT.INFO. */
     public enum Flag {
@@ -49,6 +51,17 @@ public record Field(
         return flags.contains(flag);
     }
 
+    /** Refuses a new field that no query could use. Stored definitions may have one. */
+    void requireUseful() {
+        if (name.isEmpty()) {
+            throw new CommandException("Field name cannot be empty");
+        } else if (name.indexOf(0) >= 0 || source.indexOf(0) >= 0) {
+            throw new CommandException("Field " + (name.indexOf(0) >= 0 ? "name" : "path") + " cannot contain null bytes");
+        } else if (is(Flag.NOINDEX) && is(Flag.INDEXMISSING)) {
+            throw new CommandException("Field cannot be defined with both `NOINDEX` and `INDEXMISSING` `" + name + "`");
+        }
+    }
+
     /** Parses {@code source [AS name] TYPE [option ...]}. */
     static Field parse(Words words, boolean json) {
         String source = words.take("SCHEMA", "a field");
@@ -61,6 +74,7 @@ public record Field(
         Set<Flag> flags = EnumSet.noneOf(Flag.class);
         double weight = 1;
         boolean flat = false;
+        boolean phonetic = false;
         char separator = json ? 0 : SEPARATOR_OF_HASHES;
         while (words.hasNext()) {
             Flag flag = flag(words, type);
@@ -69,7 +83,8 @@ public record Field(
             } else if (type == FieldType.TEXT && words.take("WEIGHT")) {
                 weight = weight(words);
             } else if (type == FieldType.TEXT && words.take("PHONETIC")) {
-                phonetic(words);
+                requireMatcher(words);
+                phonetic = true;
             } else if (type == FieldType.TAG && words.take("SEPARATOR")) {
                 separator = separator(words);
             } else if (type == FieldType.GEOSHAPE && (words.take("FLAT") || words.take("SPHERICAL"))) {
@@ -81,7 +96,7 @@ public record Field(
         if (flags.contains(Flag.SORTABLE) && (json || type == FieldType.NUMERIC)) {
             flags.add(Flag.UNF);
         }
-        return new Field(source, name, type, flags, weight, separator, flat, vector);
+        return new Field(source, name, type, flags, weight, separator, flat, phonetic, vector);
     }
 
     private static FieldType type(String word, String name) {
@@ -115,7 +130,7 @@ public record Field(
         throw new CommandException("Bad arguments for weight: Could not convert argument to expected type");
     }
 
-    private static void phonetic(Words words) {
+    private static void requireMatcher(Words words) {
         String matcher = words.take("PHONETIC", "a matcher").toLowerCase(Locale.ROOT);
         if (!List.of("dm:en", "dm:fr", "dm:pt", "dm:es").contains(matcher)) {
             throw new CommandException("Matcher Format: <2 chars algorithm>:<2 chars language>. Support algorithms: double metaphone (dm). "

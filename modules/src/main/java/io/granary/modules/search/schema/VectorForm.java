@@ -5,6 +5,7 @@ import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +26,22 @@ public record VectorForm(
     private static final int CONSTRUCTION_DEFAULT = 200;
 
     public enum Algorithm {
-        FLAT,
-        HNSW
+        FLAT("INITIAL_CAP", "BLOCK_SIZE"),
+        HNSW("INITIAL_CAP", "BLOCK_SIZE", "EPSILON", "M", "EF_CONSTRUCTION", "EF_RUNTIME"),
+        /** Uses the graph of HNSW. */
+        SVS_VAMANA(
+            "EPSILON", "COMPRESSION", "TRAINING_THRESHOLD", "REDUCE", "GRAPH_MAX_DEGREE", "CONSTRUCTION_WINDOW_SIZE", "SEARCH_WINDOW_SIZE");
+
+        /** A regular expression for the names of its options. */
+        private final String options;
+
+        Algorithm(String... options) {
+            this.options = "TYPE|DIM|DISTANCE_METRIC|" + String.join("|", options);
+        }
+
+        String text() {
+            return name().replace('_', '-');
+        }
     }
 
     /** The type of a component in the bytes of a vector. */
@@ -53,10 +68,8 @@ public record VectorForm(
     /** Parses what follows the word VECTOR. */
     static VectorForm parse(Words words) {
         String name = words.take("vector similarity algorithm", "an argument").toUpperCase(Locale.ROOT);
-        if (!name.equals("FLAT") && !name.equals("HNSW")) {
-            throw new CommandException("Bad arguments for vector similarity algorithm: " + name + " is not supported");
-        }
-        Algorithm algorithm = Algorithm.valueOf(name);
+        Algorithm algorithm = Stream.of(Algorithm.values()).filter(each -> each.text().equals(name)).findAny()
+            .orElseThrow(() -> new CommandException("Bad arguments for vector similarity algorithm: " + name + " is not supported"));
         Words options = new Words(words.list("vector similarity number of parameters"));
         if (options.left() % 2 != 0) {
             throw new CommandException("Bad number of arguments for vector similarity index: got " + options.left() + " but expected even number");
@@ -70,32 +83,26 @@ public record VectorForm(
         while (options.hasNext()) {
             String option = options.take(name, "an option").toUpperCase(Locale.ROOT);
             String about = "vector similarity " + name + " index " + option;
-            boolean graph = algorithm == Algorithm.HNSW;
-            if (option.equals("TYPE")) {
-                component = one(Component.values(), options, about);
-            } else if (option.equals("DIM")) {
-                dimension = options.number(about, 1, DIMENSION_MAX);
-            } else if (option.equals("DISTANCE_METRIC")) {
-                metric = one(Metric.values(), options, about);
-            } else if (graph && option.equals("M")) {
-                links = options.number(about, 1, LINKS_MAX);
-            } else if (graph && option.equals("EF_CONSTRUCTION")) {
-                construction = options.number(about, 1, Integer.MAX_VALUE);
-            } else if (graph && option.equals("EF_RUNTIME")) {
-                effort = options.number(about, 1, Integer.MAX_VALUE);
-            } else if (IGNORED.contains(option) || graph && option.equals("EPSILON")) {
-                options.take(about, "an argument");
-            } else {
+            if (!option.matches(algorithm.options)) {
                 throw new CommandException("Bad arguments for algorithm " + name + ": " + option);
+            }
+            switch (option) {
+                case "TYPE" -> component = one(Component.values(), options, about);
+                case "DIM" -> dimension = options.number(about, 1, DIMENSION_MAX);
+                case "DISTANCE_METRIC" -> metric = one(Metric.values(), options, about);
+                case "M" -> links = options.number(about, 1, LINKS_MAX);
+                // the lowest layer of the graph has twice as many links as the others
+                case "GRAPH_MAX_DEGREE" -> links = Math.ceilDiv(options.number(about, 1, 2 * LINKS_MAX), 2);
+                case "EF_CONSTRUCTION", "CONSTRUCTION_WINDOW_SIZE" -> construction = options.number(about, 1, Integer.MAX_VALUE);
+                case "EF_RUNTIME", "SEARCH_WINDOW_SIZE" -> effort = options.number(about, 1, Integer.MAX_VALUE);
+                // hints about memory, which has another form here, and EPSILON: a search for a range finds all vectors
+                default -> options.take(about, "an argument");
             }
         }
         return new VectorForm(
                 algorithm, given(component, name, "TYPE"), given(dimension == 0 ? null : dimension, name, "DIM"),
                 given(metric, name, "DISTANCE_METRIC"), links, construction, effort);
     }
-
-    /** Hints about memory, which has another form here. EPSILON has no effect either, because a search for a range finds all vectors. */
-    private static final List<String> IGNORED = List.of("INITIAL_CAP", "BLOCK_SIZE");
 
     private static <T> T given(@Nullable T value, String algorithm, String option) {
         if (value == null) {
@@ -118,9 +125,11 @@ public record VectorForm(
     /** The facts of FT.INFO: names and values, which are texts or integers. */
     public List<Object> facts() {
         List<Object> facts = new ArrayList<>(List.of(
-                "algorithm", algorithm.name(), "data_type", component.name(), "dim", dimension, "distance_metric", metric.name()));
+                "algorithm", algorithm.text(), "data_type", component.name(), "dim", dimension, "distance_metric", metric.name()));
         if (algorithm == Algorithm.HNSW) {
             facts.addAll(List.of("M", links, "ef_construction", construction));
+        } else if (algorithm == Algorithm.SVS_VAMANA) {
+            facts.addAll(List.of("graph_max_degree", 2 * links, "construction_window_size", construction));
         }
         return facts;
     }

@@ -35,7 +35,7 @@ record Suggestion(byte[] text, double score, byte @Nullable [] payload) {
     static byte @Nullable [] payloadIn(PackedElement value) {
         String text = text(value);
         int end = text.indexOf(SEPARATOR);
-        return end < 0 ? null : text.substring(end + 1).getBytes(StandardCharsets.ISO_8859_1);
+        return end < 0 || end + 1 == text.length() ? null : text.substring(end + 1).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private static String text(PackedElement value) {

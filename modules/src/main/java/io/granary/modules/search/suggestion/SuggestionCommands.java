@@ -68,10 +68,12 @@ public final class SuggestionCommands {
             }
         }
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
-        if (LiveFields.findToSet(call, hash, 2) && adds) {
-            score += Suggestion.scoreIn(hash.value());
+        byte[] earlier = null;
+        if (LiveFields.findToSet(call, hash, 2)) {
+            score += adds ? Suggestion.scoreIn(hash.value()) : 0;
+            earlier = Suggestion.payloadIn(hash.value());
         }
-        byte[] value = Suggestion.value(score, payload == 0 ? null : request.toBytes(payload));
+        byte[] value = Suggestion.value(score, payload == 0 ? earlier : request.toBytes(payload));
         MemorySegment bytes = call.scratch(value.length);
         MemorySegment.copy(value, 0, bytes, ValueLayout.JAVA_BYTE, 0, value.length);
         hash.expect(1, Math.max(value.length, request.length(2)), call.settings().limits());

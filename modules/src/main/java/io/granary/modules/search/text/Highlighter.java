@@ -2,6 +2,7 @@ package io.granary.modules.search.text;
 
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
+import io.granary.modules.search.query.Term;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
 import java.util.ArrayList;
@@ -36,13 +37,14 @@ public final class Highlighter {
 
     public Highlighter(TextIndex index, ParsedQuery query) {
         this.index = index;
-        search = index.search(query.language());
+        search = index.search(query.matching());
         add(query.filter());
     }
 
     private void add(Query query) {
         switch (query) {
             case Query.Word word -> add(word);
+            case Query.Phrase phrase when phrase.words().isEmpty() -> add(new Query.Word(phrase.fields(), new Term.Exact(""), true));
             case Query.Not _ -> {
                 // finds no words
             }
@@ -71,7 +73,7 @@ public final class Highlighter {
     public String show(String field, String text, @Nullable Summary summary, @Nullable Marks marks) {
         List<Word> words = words(text, field);
         StringBuilder shown = new StringBuilder();
-        if (summary == null) {
+        if (summary == null || words.size() <= summary.words() && words.stream().noneMatch(Word::found)) {
             append(shown, text, words, 0, text.length(), marks);
             return shown.toString();
         }
@@ -99,6 +101,9 @@ public final class Highlighter {
         BitSet known = new BitSet();
         index.fields().numbers(List.of(field)).stream().forEach(number -> known.or(wanted.getOrDefault(number, new BitSet())));
         List<Word> words = new ArrayList<>();
+        if (text.isEmpty() && index.vocabulary().find(text).anyMatch(known::get)) {
+            words.add(new Word(0, 0, true));
+        }
         Tokenizer tokens = new Tokenizer(text);
         for (String token = tokens.next(); token != null && words.size() < TextIndex.TOKENS_MAX; token = tokens.next()) {
             words.add(new Word(tokens.start(), tokens.end(), index.vocabulary().find(token).anyMatch(known::get)));

@@ -14,7 +14,7 @@ public final class LongDocument {
 
     private static final int WORDS_OF_A_STEP = 512;
 
-    private record Part(int field, boolean isFirst, String text, Tokenizer words, Stems stems) {}
+    private record Part(int field, boolean isLast, String text, Tokenizer words, Stems stems) {}
 
     private final TextIndex index;
     private final Deque<Part> parts = new ArrayDeque<>();
@@ -33,7 +33,7 @@ public final class LongDocument {
     /** As {@link TextIndex#addTexts}. */
     public void addTexts(int field, List<String> texts, @Nullable String language) {
         for (int i = 0; i < texts.size(); i++) {
-            parts.add(new Part(field, i == 0, texts.get(i), new Tokenizer(texts.get(i)), index.stems(language)));
+            parts.add(new Part(field, i == texts.size() - 1, texts.get(i), new Tokenizer(texts.get(i)), index.stems(language)));
         }
     }
 
@@ -59,9 +59,6 @@ public final class LongDocument {
     }
 
     private void readWord(Part part) {
-        if (part.isFirst && part.words.end() == 0) {
-            position = 0;
-        }
         String word = part.words.next();
         if (word != null && index.takes(word)) {
             addToken(word, part);
@@ -70,7 +67,7 @@ public final class LongDocument {
             if (part.text.isEmpty() && index.fields().indexesEmpty(part.field)) {
                 addToken("", part);
             }
-            position += TextIndex.TEXTS_APART;
+            position += part.isLast ? 0 : TextIndex.TEXTS_APART;
             parts.removeFirst();
         }
     }

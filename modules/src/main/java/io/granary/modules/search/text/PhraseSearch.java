@@ -2,23 +2,19 @@ package io.granary.modules.search.text;
 
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.DocumentSet;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Finds the documents in which words stand near each other. It goes from one document with all words to the next, and compares the places of
  * the words there.
  */
 final class PhraseSearch {
-
-    /** A word of a phrase stands for at most so many words of the index, as in Redis. */
-    private static final int EXPANSIONS_MAX = 200;
-
     /** So often a word moves in one step. */
     private static final int MOVES_OF_A_STEP = 1 << 12;
 
     private final Query.Phrase phrase;
     private final PhraseWord[] words;
+    private final boolean comparesPlaces;
     private final DocumentSet found = new DocumentSet(0);
     private int document;
     /** How many words are at this document, and which one moves next. */
@@ -27,17 +23,8 @@ final class PhraseSearch {
 
     PhraseSearch(TextIndex index, Query.Phrase phrase, TextSearch search) {
         this.phrase = phrase;
-        words = phrase.words().stream().map(word -> new PhraseWord(cursors(index, search.groups(word)))).toArray(PhraseWord[]::new);
-    }
-
-    private static List<PhraseWord.Source> cursors(TextIndex index, List<WordGroup> groups) {
-        List<PhraseWord.Source> cursors = new ArrayList<>();
-        for (WordGroup group : groups) {
-            for (int i = 0; i < group.words().length && cursors.size() < EXPANSIONS_MAX; i++) {
-                cursors.add(new PhraseWord.Source(index.cursor(group.words()[i]), group.fields()));
-            }
-        }
-        return cursors;
+        words = PhraseWord.of(phrase.words(), index, search);
+        comparesPlaces = index.fields().havePlaces();
     }
 
     /** Finds all documents. */
@@ -87,6 +74,9 @@ final class PhraseSearch {
         for (PhraseWord word : words) {
             word.readPlaces(document);
         }
+        if (!comparesPlaces) {
+            return Stream.of(words).noneMatch(PhraseWord::isAtEnd);
+        }
         while (true) {
             PhraseWord first = words[0];
             PhraseWord last = words[0];
@@ -101,8 +91,9 @@ final class PhraseSearch {
                 first = word.place() < first.place() ? word : first;
                 last = word.place() > last.place() ? word : last;
             }
-            if (first.place() >>> WordPostings.FIELD_SHIFT == last.place() >>> WordPostings.FIELD_SHIFT
-                    && last.place() - first.place() - (words.length - 1) <= phrase.slop()) {
+            // only an exact phrase has to be in one field
+            int mask = phrase.slop() == 0 && phrase.inOrder() ? -1 : WordPostings.POSITION_MAX;
+            if ((last.place() & mask) - (first.place() & mask) - (words.length - 1) <= phrase.slop()) {
                 return true;
             }
             first.moveOn();

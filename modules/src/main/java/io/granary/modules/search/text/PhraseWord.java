@@ -1,23 +1,50 @@
 package io.granary.modules.search.text;
 
+import io.granary.modules.search.query.Query;
 import io.granary.modules.search.storage.DocumentSet;
+import io.granary.slots.command.HeapRoom;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A word of a phrase: the documents that have it, and its places in one of them. It may stand for several words of the index. */
 final class PhraseWord {
 
+    /** A word of a phrase stands for at most so many words of the index, as in Redis. */
+    private static final int EXPANSIONS_MAX = 200;
+
+    private static final int SOURCE_BYTES = 128;
+
     /** The postings of a word of the index, and the fields in which it counts. */
-    record Source(WordPostings.Cursor cursor, BitSet fields) {}
+    private record Source(WordPostings.Cursor cursor, BitSet fields) {}
 
     private final List<Source> sources;
     private int[] places = new int[8];
     private int count;
     private int at;
 
-    PhraseWord(List<Source> sources) {
+    private PhraseWord(List<Source> sources) {
         this.sources = sources;
+    }
+
+    /** One for each part of a query that has places in a text. */
+    static PhraseWord[] of(List<? extends Query> parts, TextIndex index, TextSearch search) {
+        List<List<Query.Word>> placed = parts.stream().map(Query::placedWords).filter(words -> !words.isEmpty()).toList();
+        long groups = placed.stream().flatMap(List::stream).mapToLong(word -> Math.min(EXPANSIONS_MAX, search.groups(word).size())).sum();
+        if (groups > EXPANSIONS_MAX) {
+            HeapRoom.require(groups * SOURCE_BYTES);
+        }
+        return placed.stream()
+            .map(words -> new PhraseWord(words.stream().flatMap(word -> sources(search.groups(word), index)).toList()))
+            .toArray(PhraseWord[]::new);
+    }
+
+    private static Stream<Source> sources(List<WordGroup> groups, TextIndex index) {
+        return groups.stream()
+            .flatMap(group -> IntStream.of(group.words()).mapToObj(word -> new Source(index.cursor(word), group.fields())))
+            .limit(EXPANSIONS_MAX);
     }
 
     /** Continues after other commands have run. */
@@ -79,5 +106,18 @@ final class PhraseWord {
         while (at < count && places[at] <= place) {
             at++;
         }
+    }
+
+    /** How far this word is from another one at least. Neighbours have the distance 1. */
+    int distanceTo(PhraseWord other) {
+        int least = Integer.MAX_VALUE;
+        int mine = 0;
+        int theirs = 0;
+        while (mine < count && theirs < other.count) {
+            int later = Math.max(places[mine], other.places[theirs]);
+            int earlier = places[mine] < later ? places[mine++] : other.places[theirs++];
+            least = Math.min(least, (later - earlier) & WordPostings.POSITION_MAX);
+        }
+        return least;
     }
 }

@@ -80,7 +80,13 @@ public final class Preparation {
         if (phrase.words().isEmpty()) {
             return;
         }
-        phrase.words().forEach(this::match);
+        for (Query part : phrase.words()) {
+            if (part instanceof Query.Word word) {
+                match(word);
+            } else {
+                add(part);
+            }
+        }
         work.add(() -> {
             PhraseSearch steps = new PhraseSearch(index, phrase, search);
             work.removeFirst();

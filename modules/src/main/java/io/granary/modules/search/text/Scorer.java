@@ -15,7 +15,7 @@ public enum Scorer {
     /** As {@link #BM25STD}, but the best document has the score 1. */
     BM25STD_NORM("BM25STD.NORM"),
 
-    /** An older name, which means {@link #BM25STD} here. */
+    /** An older form, in which only the average length of the texts matters. */
     BM25("BM25"),
 
     /** The default of Redis 7. The most frequent word of a document is the measure for the others. */
@@ -24,11 +24,13 @@ public enum Scorer {
     /** As {@link #TFIDF}, but with the length of the document as the measure. */
     TFIDF_DOCNORM("TFIDF.DOCNORM"),
 
-    /** The number of words that match. */
+    /** How often the words match. Of alternatives, only the best one counts. */
     DISMAX("DISMAX"),
 
     /** The score of the document alone. */
-    DOCSCORE("DOCSCORE");
+    DOCSCORE("DOCSCORE"),
+    /** The fewer bits differ between the payloads of the document and of the query, the higher. */
+    HAMMING("HAMMING");
 
     /** How much a word gains that stands in a document more than once (k1). */
     private static final double SATURATION = 1.2;
@@ -60,10 +62,10 @@ public enum Scorer {
      */
     double rarity(int documents, int withWord) {
         return switch (this) {
-            case BM25STD, BM25STD_TANH, BM25STD_NORM, BM25 -> Math.log1p((documents - withWord + 0.5) / (withWord + 0.5));
-            case TFIDF, TFIDF_DOCNORM -> Math.floor(Math.log(1 + (documents + 1) / (double) withWord) / Math.log(2));
+            case BM25STD, BM25STD_TANH, BM25STD_NORM -> Math.log1p((documents - withWord + 0.5) / (withWord + 0.5));
+            case TFIDF, TFIDF_DOCNORM, BM25 -> Math.getExponent(1 + (documents + 1.0) / Math.max(1, withWord));
             case DISMAX -> 1;
-            case DOCSCORE -> 0;
+            case DOCSCORE, HAMMING -> 0;
         };
     }
 
@@ -77,11 +79,22 @@ public enum Scorer {
      */
     double share(double frequency, double length, double average, double highest) {
         return switch (this) {
-            case BM25STD, BM25STD_TANH, BM25STD_NORM, BM25 -> frequency * (SATURATION + 1)
+            case BM25STD, BM25STD_TANH, BM25STD_NORM -> frequency * (SATURATION + 1)
                     / (frequency + SATURATION * (1 - LENGTH_SHARE + LENGTH_SHARE * (average > 0 ? length / average : 1)));
-            case TFIDF -> frequency / highest;
-            case TFIDF_DOCNORM -> frequency / length;
-            case DISMAX, DOCSCORE -> frequency;
+            case BM25 -> frequency / (frequency + (float) SATURATION * (1 + average) / 2);
+            case TFIDF -> highest > 0 ? frequency / highest : 0;
+            case TFIDF_DOCNORM -> length > 0 ? frequency / length : 0;
+            case DISMAX, DOCSCORE, HAMMING -> frequency;
         };
+    }
+
+    /** Whether words count less that are far apart. */
+    boolean prefersNearWords() {
+        return this == TFIDF || this == TFIDF_DOCNORM || this == BM25;
+    }
+
+    /** Whether a matching number or position adds to the score. */
+    public boolean countsRanges() {
+        return prefersNearWords() || this == DISMAX;
     }
 }

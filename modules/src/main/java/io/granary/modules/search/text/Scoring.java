@@ -5,8 +5,10 @@ import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.Scores;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
+import java.util.function.IntToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,9 @@ public final class Scoring {
     /** By which BM25STD is divided before the hyperbolic tangent. */
     private static final double TANH_DIVISOR = 4;
 
+    /** The documents of a step if their keys or the places of their words are read. */
+    private static final int READ_OF_A_STEP = 256;
+
     private final TextSearch search;
     private final TextIndex index;
     private final DocumentLengths lengths;
@@ -28,6 +33,16 @@ public final class Scoring {
     private final int documents;
     private final double average;
     private final Scores scores;
+
+    /** What gets the next scores: those of the result, or of an alternative. */
+    private Target target;
+
+    /** @param keepsHighest whether a document has the highest of its scores, not their sum */
+    private record Target(Scores scores, boolean keepsHighest, @Nullable Target outer) {
+        void add(int document, double score) {
+            scores.add(document, keepsHighest ? Math.max(0, score - scores.of(document)) : score);
+        }
+    }
     /** What is still to be added. Each entry returns true when it is complete. */
     private final Deque<BooleanSupplier> work = new ArrayDeque<>();
 
@@ -46,6 +61,7 @@ public final class Scoring {
         documents = corpus == null ? here : corpus.documents();
         average = (corpus == null ? lengths.sum(null) : corpus.length()) / documents;
         this.scores = scores;
+        target = new Target(scores, false, null);
     }
 
     /**
@@ -59,20 +75,59 @@ public final class Scoring {
 
     /** Adds the score of a word to the documents of a set. */
     public void add(Query.Word word, double weight, DocumentSet to) {
-        for (WordGroup group : search.groups(word)) {
-            if (group.words().length == 1) {
-                addWord(group, weight, to);
-            } else {
-                addGroup(group, weight, to);
+        combine(true, to, () -> {
+            for (WordGroup group : search.groups(word)) {
+                if (group.words().length == 1) {
+                    addWord(group, weight, to);
+                } else {
+                    addGroup(group, weight, to);
+                }
             }
+        });
+    }
+
+    /** Adds some parts as one. With DISMAX, a document then has only the highest score of alternatives. */
+    public void combine(boolean areAlternatives, DocumentSet to, Runnable addParts) {
+        if (scorer != Scorer.DISMAX) {
+            addParts.run();
+            return;
+        }
+        then(() -> target = new Target(new Scores(to), areAlternatives, target));
+        addParts.run();
+        work.add(() -> {
+            Scores combined = target.scores;
+            target = Objects.requireNonNull(target.outer);
+            thenAddEach(to, document -> target.add(document, combined.of(document)));
+            return false;
+        });
+    }
+
+    /** Adds the score of a part without words, such as {@code *}. It counts like a word of rarity 1 that each document has once. */
+    public void addMatch(double weight, DocumentSet to) {
+        work.add(loop(to, Pass.DOCUMENTS_OF_A_STEP, document -> add(document, weight, 1)));
+    }
+
+    /** Adds a score to each document that does not depend on the query. The function may read the key. */
+    public void addEach(IntToDoubleFunction score) {
+        work.add(loop(scores.documents(), READ_OF_A_STEP, document -> scores.add(document, score.applyAsDouble(document))));
+    }
+
+    /** Lowers the scores of documents in which the parts of the whole query are far apart, if the scorer does so. */
+    public void preferNear(Query query) {
+        if (query instanceof Query.Weighted(Query part, double _)) {
+            preferNear(part);
+        } else if (scorer.prefersNearWords() && query.parts().size() > 1) {
+            Proximity proximity = new Proximity(query, index, search);
+            work.add(loop(scores.documents(), READ_OF_A_STEP, document -> scores.multiply(document, 1.0 / proximity.of(document))));
         }
     }
 
-    /** Adds the score of the words of a phrase to the documents of a set, which have the phrase. */
-    public void add(Query.Phrase phrase, double weight, DocumentSet to) {
-        for (Query.Word word : phrase.words()) {
-            add(word, weight, to);
-        }
+    /** Adds a step after those of the parts so far. */
+    public void then(Runnable step) {
+        work.add(() -> {
+            step.run();
+            return true;
+        });
     }
 
     /**
@@ -90,15 +145,19 @@ public final class Scoring {
 
     /** Replaces the present work by a loop over documents. */
     private void thenAddEach(DocumentSet documentsToAdd, IntConsumer adding) {
-        int[] next = {documentsToAdd.next(0)};
         work.removeFirst();
-        work.addFirst(() -> {
-            for (int left = Pass.DOCUMENTS_OF_A_STEP; left > 0 && next[0] != DocumentSet.END; left--) {
-                adding.accept(next[0]);
-                next[0] = documentsToAdd.next(next[0] + 1);
+        work.addFirst(loop(documentsToAdd, Pass.DOCUMENTS_OF_A_STEP, adding));
+    }
+
+    private static BooleanSupplier loop(DocumentSet over, int documentsOfAStep, IntConsumer action) {
+        int[] next = {over.next(0)};
+        return () -> {
+            for (int left = documentsOfAStep; left > 0 && next[0] != DocumentSet.END; left--) {
+                action.accept(next[0]);
+                next[0] = over.next(next[0] + 1);
             }
             return next[0] == DocumentSet.END;
-        });
+        };
     }
 
     private void addWord(WordGroup group, double weight, DocumentSet to) {
@@ -109,10 +168,7 @@ public final class Scoring {
             work.add(new Pass(index, group.words(), cursor -> living[0] += alive.contains(cursor.document()) ? 1 : 0)::step);
         }
         double[] factor = new double[1];
-        work.add(() -> {
-            factor[0] = weight * rarity(group.name(), living[0]);
-            return true;
-        });
+        then(() -> factor[0] = weight * rarity(group.name(), living[0]));
         work.add(new Pass(index, group.words(), cursor -> {
             if (to.contains(cursor.document())) {
                 add(cursor.document(), factor[0], index.fields().frequency(cursor, group.fields()));
@@ -136,9 +192,7 @@ public final class Scoring {
 
     private void add(int document, double factor, double frequency) {
         if (frequency > 0) {
-            // a document that was removed meanwhile has no length
-            scores.add(document, factor * scorer.share(
-                    frequency, Math.max(frequency, lengths.length(document)), average, lengths.highestFrequency(document)));
+            target.add(document, factor * scorer.share(frequency, lengths.length(document), average, lengths.highestFrequency(document)));
         }
     }
 

@@ -1,9 +1,11 @@
 package io.granary.modules.search.text;
 
+import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.storage.DocumentSet;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -15,6 +17,7 @@ public final class SpellCheck {
     private final TextIndex index;
     private final DocumentSet counting;
     private final TermMatcher matcher;
+    private final BitSet fields;
     private final Map<String, Integer> found = new HashMap<>();
     private int next;
 
@@ -24,10 +27,11 @@ public final class SpellCheck {
      * @param counting the documents that count
      * @param changes the most letters that are inserted, removed or replaced
      */
-    public SpellCheck(TextIndex index, DocumentSet counting, String word, int changes) {
+    public SpellCheck(TextIndex index, DocumentSet counting, Query.Word word, int changes) {
         this.index = index;
         this.counting = counting;
-        matcher = TermMatcher.of(new Term.Fuzzy(word, changes));
+        fields = index.fields().numbers(word.fields());
+        matcher = TermMatcher.of(new Term.Fuzzy(Letters.lower(word.term().text()), changes));
     }
 
     /** Whether one of the documents that count has a word. */
@@ -42,12 +46,21 @@ public final class SpellCheck {
         for (; next < end; next++) {
             if (words.matches(matcher, next)) {
                 int documents = index.documents(next, counting);
-                if (documents > 0) {
+                if (documents > 0 && isInFields(next)) {
                     found.put(words.word(next), documents);
                 }
             }
         }
         return next == words.end();
+    }
+
+    private boolean isInFields(int word) {
+        for (WordPostings.Cursor cursor = index.cursor(word); cursor.next(); ) {
+            if (counting.contains(cursor.document()) && TextSearch.isIn(cursor, fields)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether a word that may not be in an index is similar to another one. */

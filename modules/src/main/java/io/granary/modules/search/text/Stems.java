@@ -22,18 +22,25 @@ final class Stems {
     private static final int STEMMED_LENGTH_MIN = 4;
 
     private final Stemmer stemmer;
+    private final int lengthMin;
     private final Dictionary stems;
     private final Column nextWords;
 
     Stems(IndexMemory memory, String language) {
-        stemmer = Languages.stemmer(language);
+        this(memory, Languages.stemmer(language), STEMMED_LENGTH_MIN);
+    }
+
+    /** @param lengthMin shorter words are their own stems */
+    Stems(IndexMemory memory, Stemmer stemmer, int lengthMin) {
+        this.stemmer = stemmer;
+        this.lengthMin = lengthMin;
         stems = new Dictionary(memory, Integer.BYTES);
         nextWords = new Column(memory, Integer.BYTES);
     }
 
     /** The stem of a word. It is the word itself if this has none. */
     String of(String word) {
-        return word.length() < STEMMED_LENGTH_MIN ? word : stemmer.stem(word);
+        return word.length() < lengthMin ? word : stemmer.stem(word);
     }
 
     /** Adds a word that a text of the language has. */

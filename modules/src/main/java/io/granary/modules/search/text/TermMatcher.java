@@ -11,10 +11,6 @@ import java.util.stream.IntStream;
 /** Tells whether words or tags outside the heap match a term of a query. */
 @FunctionalInterface
 public interface TermMatcher {
-
-    /** Redis refuses shorter beginnings and ends, because they would match too many words. */
-    int PART_MIN = 2;
-
     boolean matches(MemorySegment words, long offset, int length);
 
     /** The numbers of the words in a dictionary that match. */
@@ -24,9 +20,6 @@ public interface TermMatcher {
 
     /** @param term with letters as those of the words */
     static TermMatcher of(Term term) {
-        if (isPart(term) && term.text().length() < PART_MIN) {
-            return (_, _, _) -> false;
-        }
         return switch (term) {
             case Term.Exact(String text) -> {
                 byte[] word = text.getBytes(StandardCharsets.ISO_8859_1);
@@ -52,17 +45,18 @@ public interface TermMatcher {
         };
     }
 
-    private static boolean isPart(Term term) {
-        return term instanceof Term.Prefix || term instanceof Term.Suffix || term instanceof Term.Contains;
-    }
-
     private static boolean equal(byte[] part, MemorySegment words, long offset) {
         for (int i = 0; i < part.length; i++) {
-            if (words.get(BYTE, offset + i) != part[i]) {
+            if (words.get(BYTE, offset + i) != part[i] && !areSigmas(part, i, words.get(BYTE, offset + i))) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** The Greek sigma has another form at the end of a word, and so at the end of a part that was written in capital letters. */
+    private static boolean areSigmas(byte[] part, int at, byte other) {
+        return at > 0 && part[at - 1] == (byte) 0xCF && (part[at] | 1) == (byte) 0x83 && (other | 1) == (byte) 0x83;
     }
 
     private static boolean contains(byte[] part, MemorySegment words, long offset, int length) {

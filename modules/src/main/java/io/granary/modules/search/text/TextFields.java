@@ -1,7 +1,10 @@
 package io.granary.modules.search.text;
 
+import io.granary.modules.search.schema.Definition.Option;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The TEXT fields of an index by number. */
@@ -9,8 +12,14 @@ final class TextFields {
 
     private final List<TextField> fields;
     private final double[] weights;
+    private final boolean areMixed;
+    private final boolean haveFrequencies;
+    private final boolean havePlaces;
 
-    TextFields(List<TextField> fields) {
+    TextFields(List<TextField> fields, Set<Option> options) {
+        areMixed = options.contains(Option.NOFIELDS);
+        haveFrequencies = !options.contains(Option.NOFREQS);
+        havePlaces = !options.contains(Option.NOOFFSETS);
         this.fields = List.copyOf(fields);
         weights = fields.stream().mapToDouble(TextField::weight).toArray();
     }
@@ -25,14 +34,23 @@ final class TextFields {
         for (int i = 0; i < fields.size(); i++) {
             numbers.set(i, names == null || names.contains(fields.get(i).name()));
         }
-        return numbers;
+        return areMixed && names != null && !numbers.isEmpty() ? numbers(null) : numbers;
     }
 
-    /** The fields of a set whose words have stems. */
-    BitSet withStems(BitSet numbers) {
-        BitSet stemmed = new BitSet();
-        numbers.stream().filter(field -> fields.get(field).stems()).forEach(stemmed::set);
-        return stemmed;
+    /** The fields of a set that have an option. */
+    BitSet with(Predicate<TextField> option, BitSet numbers) {
+        BitSet chosen = new BitSet();
+        numbers.stream().filter(field -> option.test(fields.get(field))).forEach(chosen::set);
+        return chosen;
+    }
+
+    boolean isPhonetic(int field) {
+        return fields.get(field).phonetic();
+    }
+
+    /** Whether the places of words matter to phrases. */
+    boolean havePlaces() {
+        return havePlaces;
     }
 
     /** The weight of the field in which a place is. */
@@ -47,6 +65,6 @@ final class TextFields {
             int place = cursor.place(i);
             frequency += counting.get(place >>> WordPostings.FIELD_SHIFT) ? weight(place) : 0;
         }
-        return frequency;
+        return haveFrequencies ? frequency : Math.signum(frequency);
     }
 }

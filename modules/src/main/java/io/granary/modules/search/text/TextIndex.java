@@ -1,11 +1,14 @@
 package io.granary.modules.search.text;
 
+import io.granary.modules.search.query.Matching;
+import io.granary.modules.search.schema.Definition.Option;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Sweep;
 import io.granary.slots.command.HeapRoom;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +28,8 @@ public final class TextIndex {
     /** Longer words are left out, such as a file that is written in digits: searches for similar words copy each word to the heap. */
     private static final int WORD_BYTES_MAX = 1 << 16;
 
-    /** How far the texts of one field are apart, so that a phrase does not reach from one into the next. */
-    static final int TEXTS_APART = 100;
+    /** How many places are empty between the texts of one field, so that a phrase does not reach from one into the next. */
+    static final int TEXTS_APART = 99;
 
     private final TextFields fields;
     private final StopWords stopWords;
@@ -44,9 +47,12 @@ public final class TextIndex {
     private long[] tokens = new long[256];
     private int tokenCount;
 
+    /** As in Redis, the positions of a field continue those of the field before it. */
+    private int nextPosition;
+
     /** @param language that of texts and queries that name no other one, in lower case */
-    public TextIndex(IndexMemory memory, List<TextField> fields, StopWords stopWords, String language) {
-        this.fields = new TextFields(fields);
+    public TextIndex(IndexMemory memory, List<TextField> fields, StopWords stopWords, String language, Set<Option> options) {
+        this.fields = new TextFields(fields, options);
         this.stopWords = stopWords;
         this.language = language;
         vocabulary = new Vocabulary(memory);
@@ -65,7 +71,7 @@ public final class TextIndex {
      * Adds the texts of a field to a document. {@link #add} completes it.
      *
      * @param to    its number, which is higher than those of all complete documents
-     * @param field the number of the field
+     * @param field the number of the field, which is higher than those that the document has got
      * @param other the language of the document; null for that of the index
      */
     public void addTexts(int to, int field, List<String> texts, @Nullable String other) {
@@ -73,10 +79,10 @@ public final class TextIndex {
         if (to != document) {
             document = to;
             tokenCount = 0;
+            nextPosition = 0;
         }
-        int position = 0;
-        for (String text : texts) {
-            position = addText(field, position, text, stems) + TEXTS_APART;
+        for (int i = 0; i < texts.size(); i++) {
+            nextPosition = addText(field, nextPosition + (i == 0 ? 0 : TEXTS_APART), texts.get(i), stems);
         }
     }
 
@@ -145,7 +151,11 @@ public final class TextIndex {
     /** The number of a word, which becomes known, and its place. */
     long token(String word, int field, int position, Stems stems) {
         int place = field << WordPostings.FIELD_SHIFT | Math.min(position, WordPostings.POSITION_MAX);
-        return (long) vocabulary.add(word, stems) << Integer.SIZE | place;
+        int number = vocabulary.add(word, stems);
+        if (fields.isPhonetic(field)) {
+            vocabulary.sounds().add(number, word);
+        }
+        return (long) number << Integer.SIZE | place;
     }
 
     /** Notes that words may have documents that were not completed. */
@@ -176,9 +186,9 @@ public final class TextIndex {
         return vocabulary.stems(other == null ? language : other);
     }
 
-    /** Starts the search for the words of a query in a language, or in that of the index for null. */
-    public TextSearch search(@Nullable String other) {
-        return new TextSearch(this, stems(other));
+    /** Starts the search for the words of a query. */
+    public TextSearch search(Matching matching) {
+        return new TextSearch(this, matching);
     }
 
     public Synonyms synonyms() {

@@ -1,5 +1,6 @@
 package io.granary.modules.search.text;
 
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.storage.DocumentSet;
@@ -22,18 +23,21 @@ public final class TextSearch {
     private static final String WORD = "word ";
     private static final String SYNONYMS = "synonyms ";
     private static final String STEM = "stem ";
+    private static final String SOUND = "sound ";
 
     private final TextIndex index;
     private final TextFields fields;
     private final Vocabulary vocabulary;
     private final Stems stems;
+    private final Matching options;
     private final Map<Query.Word, List<WordGroup>> known = new HashMap<>();
     /** The documents of words and phrases that {@link Preparation} has found. */
     private final Map<Query, DocumentSet> prepared = new HashMap<>();
 
-    TextSearch(TextIndex index, Stems stems) {
+    TextSearch(TextIndex index, Matching options) {
         this.index = index;
-        this.stems = stems;
+        this.options = options;
+        stems = index.stems(options.language());
         fields = index.fields();
         vocabulary = index.vocabulary();
     }
@@ -62,7 +66,7 @@ public final class TextSearch {
         })).toList();
     }
 
-    private static boolean isIn(WordPostings.Cursor cursor, BitSet counting) {
+    static boolean isIn(WordPostings.Cursor cursor, BitSet counting) {
         for (int i = 0; i < cursor.count(); i++) {
             if (counting.get(cursor.place(i) >>> WordPostings.FIELD_SHIFT)) {
                 return true;
@@ -86,11 +90,13 @@ public final class TextSearch {
 
     /** Keeps the words of the index that match a pattern. */
     void keep(Query.Word query, IntStream matching) {
-        known.put(query, groups(matching, fields.numbers(query.fields())));
+        known.put(query, groups(query, matching));
     }
 
-    private List<WordGroup> groups(IntStream matching, BitSet counting) {
-        return matching.mapToObj(each -> new WordGroup(WORD + vocabulary.word(each), new int[] {each}, counting)).toList();
+    private List<WordGroup> groups(Query.Word query, IntStream matching) {
+        BitSet counting = fields.numbers(query.fields());
+        return matching.limit(options.expansionsOf(query.term()))
+            .mapToObj(each -> new WordGroup(WORD + vocabulary.word(each), new int[] {each}, counting)).toList();
     }
 
     /** The documents with a phrase, as a new set. */
@@ -100,7 +106,9 @@ public final class TextSearch {
             return ready.copy();
         } else if (!phrase.words().isEmpty()) {
             return new PhraseSearch(index, phrase, this).find();
-        } else if (fields.numbers(phrase.fields()).stream().anyMatch(field -> !fields.indexesEmpty(field))) {
+        }
+        BitSet named = fields.numbers(phrase.fields());
+        if (phrase.fields() != null && !named.isEmpty() && named.stream().noneMatch(fields::indexesEmpty)) {
             throw new CommandException("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
         }
         return find(new Query.Word(phrase.fields(), new Term.Exact(""), true));
@@ -130,20 +138,27 @@ public final class TextSearch {
         BitSet counting = fields.numbers(query.fields());
         Term term = query.term().with(Letters::lower);
         if (!(term instanceof Term.Exact(String word))) {
-            return groups(vocabulary.matching(term), counting);
+            return groups(query, vocabulary.matching(term));
         }
         List<WordGroup> groups = new ArrayList<>();
         add(groups, WORD + word, vocabulary.find(word), counting);
-        if (!query.verbatim()) {
+        if (!query.verbatim() && options.expands("SYNONYM")) {
             add(groups, SYNONYMS + word, index.synonyms().of(word).stream().flatMapToInt(vocabulary::find), counting);
         }
-        BitSet stemmed = query.verbatim() ? new BitSet() : fields.withStems(counting);
+        BitSet stemmed = query.verbatim() || !options.expands("SBSTEM") ? new BitSet() : fields.with(TextField::stems, counting);
         if (!stemmed.isEmpty()) {
             String stem = stems.of(word);
-            add(groups, STEM + stem, stems.with(stem).filter(vocabulary::isUsed), stemmed);
+            add(groups, STEM + stem, vocabulary.withStem(stem), stemmed);
             if (!stem.equals(word)) {
                 add(groups, WORD + stem, vocabulary.find(stem), stemmed);
             }
+        }
+        BitSet sounding = fields.with(TextField::phonetic, counting);
+        if (sounding.isEmpty() && query.phonetic() != null) {
+            throw new CommandException("field does not support phonetics");
+        } else if (!sounding.isEmpty() && !query.verbatim() && !Boolean.FALSE.equals(query.phonetic()) && options.expands("PHONETIC")) {
+            String code = vocabulary.sounds().of(word);
+            add(groups, SOUND + code, vocabulary.sounds().with(code).filter(vocabulary::isUsed), sounding);
         }
         return groups;
     }

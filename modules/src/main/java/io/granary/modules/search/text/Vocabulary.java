@@ -8,6 +8,7 @@ import io.granary.modules.search.storage.IndexMemory;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The words of an index by number, each with the head of its postings, and their stems in each language of the texts. */
 final class Vocabulary {
@@ -15,6 +16,7 @@ final class Vocabulary {
     private final IndexMemory memory;
     private final Dictionary words;
     private final Map<String, Stems> stems = new HashMap<>();
+    private @Nullable Stems sounds;
 
     Vocabulary(IndexMemory memory) {
         this.memory = memory;
@@ -44,6 +46,9 @@ final class Vocabulary {
     void remove(int number) {
         String word = word(number);
         stems.values().forEach(each -> each.remove(number, word));
+        if (sounds != null) {
+            sounds.remove(number, word);
+        }
         words.remove(number);
     }
 
@@ -56,6 +61,19 @@ final class Vocabulary {
 
     Stems stems(String language) {
         return stems.computeIfAbsent(language, name -> new Stems(memory, name));
+    }
+
+    /** The words of the fields with PHONETIC by their codes. */
+    Stems sounds() {
+        if (sounds == null) {
+            sounds = new Stems(memory, new Sounds(), Sounds.LENGTH_MIN);
+        }
+        return sounds;
+    }
+
+    /** The words that have this stem in the language of their text, whichever that is. */
+    IntStream withStem(String stem) {
+        return stems.values().stream().flatMapToInt(each -> each.with(stem)).distinct().filter(this::isUsed);
     }
 
     String word(int number) {

@@ -14,7 +14,7 @@ import java.util.Arrays;
 
 /**
  * Where each word stands: its documents in ascending order, and its places in each of them. A place has the number of the field above 24
- * bits with the number of the word within the field.
+ * bits with the number of the word within the document.
  *
  * <pre>
  * list (kept by the caller)   sequence 8 | last document + 1 4 | number of documents 4 | how often it has lost documents 4

@@ -104,7 +104,7 @@ class ExpressionTest {
     @Test
     void aTextIsSplitAtAnySeparatorAndStripped() {
         assertThat(evaluate("split(' a, b;;c ', ',;')"))
-                .isEqualTo(new Value.Items(List.of(Value.of("a"), Value.of("b"), Value.of(""), Value.of("c"))));
+                .isEqualTo(new Value.Items(List.of(Value.of("a"), Value.of("b"), Value.of("c"))));
         assertThat(evaluate("split('-a-,b', ',', '-')")).isEqualTo(new Value.Items(List.of(Value.of("a"), Value.of("b"))));
     }
 
@@ -133,7 +133,7 @@ class ExpressionTest {
         assertFails("price > 1", "Syntax error at offset 0 near 'price > 1'");
         assertFails("@ > 1", "Syntax error at offset 0 near '@ > 1'");
         assertFails("concat('a', 'b')", "Unknown function name 'concat'");
-        assertFails("strlen()", "Invalid number of arguments for function 'strlen'");
+        assertFails("strlen()", "Invalid arguments for function 'strlen'");
     }
 
     @Test

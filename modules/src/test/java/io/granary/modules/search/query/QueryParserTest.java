@@ -209,7 +209,8 @@ class QueryParserTest {
     @Test
     void numbersCanBeCompared() {
         assertEquals(range(5, true, 5, true), parse("@n==5"));
-        assertEquals(new Not(range(5, true, 5, true)), parse("@n != 5"));
+        assertEquals(or(range(Double.NEGATIVE_INFINITY, true, 5, false), range(5, false, Double.POSITIVE_INFINITY, true)),
+            parse("@n != 5"));
         assertEquals(range(-5, false, INFINITY, true), parse("@n>-5"));
         assertEquals(and(range(-INFINITY, true, 5, true), A), parse("@n<=$x a", "x", "5"));
     }

@@ -45,7 +45,7 @@ class AggregationTest {
             assertThat(step).as(steps).isNotNull();
             parsed.add(step);
         }
-        return new Aggregation(parsed, documents, new AggregateReply(), heap, random);
+        return new Aggregation(parsed, documents, new AggregateReply(false), heap, random);
     }
 
     private String ask(Documents documents, String steps) throws IOException {

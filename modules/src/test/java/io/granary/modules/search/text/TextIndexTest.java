@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.granary.modules.search.query.Matching;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.QueryParser;
 import io.granary.modules.search.query.WordOptions;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +36,8 @@ class TextIndexTest {
     private final NativeMemory region = NativeMemory.reserve(64 << 20, MemoryOptions.TEST);
     private final IndexMemory memory = new IndexMemory(new Heap(region));
     private final TextIndex index = new TextIndex(memory,
-            List.of(new TextField("title", 2, true, false), new TextField("body", 1, false, true)), StopWords.DEFAULT, "english");
+            List.of(new TextField("title", 2, true, false, false), new TextField("body", 1, false, true, false)),
+            StopWords.DEFAULT, "english", Set.of());
     private final DocumentSet alive = new DocumentSet(0);
     private int documents;
 
@@ -62,8 +65,8 @@ class TextIndexTest {
 
     private DocumentSet set(Query query) {
         return switch (query) {
-            case Query.Word word -> index.search(null).find(word);
-            case Query.Phrase phrase -> index.search(null).find(phrase);
+            case Query.Word word -> index.search(Matching.DEFAULT).find(word);
+            case Query.Phrase phrase -> index.search(Matching.DEFAULT).find(phrase);
             default -> throw new AssertionError(query);
         };
     }
@@ -218,11 +221,11 @@ class TextIndexTest {
         Query part = parse(query);
         DocumentSet found = set(part).and(alive);
         Scores scores = new Scores(found);
-        Scoring scoring = index.search(null).scoring(scorer, alive, scores);
+        Scoring scoring = index.search(Matching.DEFAULT).scoring(scorer, alive, scores);
         if (part instanceof Query.Word word) {
             scoring.add(word, 1, found);
         } else if (part instanceof Query.Phrase phrase) {
-            scoring.add(phrase, 1, found);
+            phrase.placedWords().forEach(word -> scoring.add(word, 1, found));
         }
         scoring.complete();
         return scores.of(document);
@@ -274,7 +277,7 @@ class TextIndexTest {
         index.sweep(sweep);
         int steps = 0;
         for (String query : List.of("lake", "\"old bridge\"", "w1*", "over lake w7", "@title:lake")) {
-            TextSearch search = index.search(null);
+            TextSearch search = index.search(Matching.DEFAULT);
             Query parsed = parse(query);
             Preparation preparation = search.prepare(parsed);
             while (!preparation.step()) {

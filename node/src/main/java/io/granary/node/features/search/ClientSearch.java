@@ -57,6 +57,15 @@ final class ClientSearch implements AllShards {
         return new ClientSearch(other, connected, shards, known, share);
     }
 
+    /** The same request with further options. */
+    ClientSearch with(List<String> options) {
+        return options.isEmpty() ? this : with(followedBy(options));
+    }
+
+    private byte[][] followedBy(List<String> options) {
+        return Stream.concat(Arrays.stream(arguments), bytes(options)).toArray(byte[][]::new);
+    }
+
     @Override
     public int count() {
         return shards.count();
@@ -72,7 +81,7 @@ final class ClientSearch implements AllShards {
         if (sum == null) {
             sum = statistics(memory);
         }
-        return ask(Stream.concat(Arrays.stream(arguments), bytes(options)).toArray(byte[][]::new), sum, memory);
+        return ask(followedBy(options), sum, memory);
     }
 
     /** Asks for statistics if the reply depends on scores. So the number of shards does not change the order. */

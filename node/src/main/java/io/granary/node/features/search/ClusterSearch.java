@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.InfoCommand;
 import io.granary.modules.search.MergedAggregations;
 import io.granary.modules.search.MergedHybrid;
@@ -7,6 +8,7 @@ import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.MergedSpellCheck;
 import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.ProfileCommand;
+import io.granary.modules.search.ShardOptions;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.client.ClientSession;
@@ -70,13 +72,15 @@ final class ClusterSearch implements ClusterIndexes {
     private final KnownStatistics statistics;
     private final HeapShare share;
     private final Clock clock;
+    private final ShardOptions options;
     /** Makes a generator for one request, which runs on a thread of its own. */
     private final Supplier<SplittableRandom> random;
 
     ClusterSearch(
             Definitions definitions, Dictionaries dictionaries, Shards shards, LaterReplies replies, MergedAggregations aggregations,
-            ClusterCursors cursors, HeapShare share, Clock clock, Supplier<SplittableRandom> random) {
+            ClusterCursors cursors, HeapShare share, Clock clock, Supplier<SplittableRandom> random, ShardOptions options) {
         this.cursors = cursors;
+        this.options = options;
         this.share = share;
         this.definitions = definitions;
         this.dictionaries = dictionaries;
@@ -130,7 +134,7 @@ final class ClusterSearch implements ClusterIndexes {
             case "ft.dictadd" -> dictionaries.add(copy);
             case "ft.dictdel" -> dictionaries.delete(copy);
             case "ft.dictdump" -> dictionaries.dump(copy);
-            default -> of(command.fullName(), definition(copy, command, rights), search, rights);
+            default -> of(command.fullName(), definition(copy, command, rights), search.with(options.of(copy)), rights);
         };
         replies.answer(session, WAITING.contains(command.fullName()) ? 0 : CHANGE_TIMEOUT_MS, work);
     }
@@ -192,7 +196,7 @@ final class ClusterSearch implements ClusterIndexes {
             }
             case "ft.alter" -> definitions.alter(definition, request);
             case "ft.dropindex" -> {
-                boolean withKeys = request.count() > 2 && request.is(2, "DD");
+                boolean withKeys = IndexCommands.dropsKeys(request);
                 Definitions.require(rights, definition, withKeys);
                 yield (reply, memory) -> {
                     if (withKeys) {

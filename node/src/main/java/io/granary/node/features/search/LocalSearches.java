@@ -18,6 +18,7 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -73,6 +75,9 @@ final class LocalSearches implements AutoCloseable {
     private final NodeCondition condition;
     private final BooleanSupplier linked;
     private final Clock clock;
+    private final Supplier<SearchSettings> settings;
+    /** The names of the indexes; null before the first {@link #define}, which brings those from before the start. */
+    private volatile @Nullable Set<String> names;
     /** The thread that has it may use the indexes. */
     private final ReentrantLock turn = new ReentrantLock();
     private final NodeIndexes indexes;
@@ -98,9 +103,10 @@ final class LocalSearches implements AutoCloseable {
     /** @param linked whether this node is a primary, or has been in sync with its primary since it began to follow it */
     LocalSearches(
             Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, Clock clock,
-            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links) {
+            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links, Supplier<SearchSettings> settings) {
         this.keyspace = keyspace;
         this.links = links;
+        this.settings = settings;
         this.view = view;
         this.condition = condition;
         this.linked = linked;
@@ -127,6 +133,11 @@ final class LocalSearches implements AutoCloseable {
                 // a later version has written it
             }
         });
+        Set<String> before = names;
+        if (before != null) {
+            parsed.keySet().stream().filter(name -> !before.contains(name)).forEach(indexes::announce);
+        }
+        names = parsed.keySet();
         temporary = parsed.values().stream().filter(definition -> definition.idleSecondsMax() > 0).toList();
         if (hasIndexes || !parsed.isEmpty()) {
             hasIndexes = !parsed.isEmpty();
@@ -345,7 +356,7 @@ final class LocalSearches implements AutoCloseable {
             indexes.takeNotes(nowMs);
             long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);
             boolean more = true;
-            while (more && clock.unixMs() - nowMs < catchUpMs) {
+            while (more && (clock.unixMs() - nowMs < catchUpMs || catchUpMs > 0 && !indexes.areNew())) {
                 more = indexes.catchUp();
                 if (more && SearchCall.isOver(clock, stepsEndNanos)) {
                     throw SearchCall.LongerException.INSTANCE;
@@ -356,7 +367,7 @@ final class LocalSearches implements AutoCloseable {
                 reply.ok();
                 return;
             }
-            SearchCall call = new SearchCall(keyspace, reply, random, clock, search.endMs, stepsEndNanos);
+            SearchCall call = new SearchCall(keyspace, reply, settings.get(), random, clock, search.endMs, stepsEndNanos);
             call.begin(request, 0, 0, nowMs);
             NodeSearch.run(call, indexes, served, search.statistics);
         } catch (CommandException failure) {

@@ -5,6 +5,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Progress;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.random.RandomGenerator;
@@ -36,8 +37,10 @@ final class SearchCall extends SlotCall {
      *
      * @param stepsEndNanos after this time, no further step begins; {@link #ANY_TIME} for no limit
      */
-    SearchCall(Keyspace keyspace, ReplyWriter reply, RandomGenerator random, Clock clock, long endMs, long stepsEndNanos) {
-        super(keyspace, reply, CallSettings.DEFAULT, random);
+    SearchCall(
+            Keyspace keyspace, ReplyWriter reply, SearchSettings settings, RandomGenerator random, Clock clock, long endMs,
+            long stepsEndNanos) {
+        super(keyspace, reply, CallSettings.DEFAULT.with(settings.ofShard()), random);
         this.clock = clock;
         this.endMs = endMs;
         this.stepsEndNanos = stepsEndNanos;

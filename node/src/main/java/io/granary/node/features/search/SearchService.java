@@ -6,7 +6,9 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.modules.search.MergedAggregations;
+import io.granary.modules.search.ShardOptions;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
@@ -24,12 +26,14 @@ import io.granary.node.system.Clock;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,19 +53,26 @@ public final class SearchService implements NodeFeature {
     private final Supplier<BackgroundCommands> deleting;
     private final Supplier<ConfirmedReads> reads;
 
-    /** @param deleting makes what deletes keys */
+    /**
+     * Creates the service.
+     *
+     * @param deleting makes what deletes keys
+     * @param isOlder whether a node has a version before 0.4.0
+     */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
             BooleanSupplier linked, NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator,
-            Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults, LinkFile links) {
+            Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults,
+            LinkFile links, Supplier<SearchSettings> settings, Predicate<NodeId> isOlder) {
         this.definitions = definitions;
         this.deleting = deleting;
         this.reads = reads;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
-        local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links);
+        local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings);
         connections = new ShardConnections(connector);
-        aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
-        Definitions changes = new Definitions(definitions, keyspace);
+        aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
+        BooleanSupplier upgraded = () -> Objects.requireNonNull(view.get()).nodes().stream().noneMatch(node -> isOlder.test(node.id()));
+        Definitions changes = new Definitions(definitions, keyspace, upgraded);
         Shards shards = new Shards(view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
             synchronized (this) {
@@ -70,7 +81,8 @@ public final class SearchService implements NodeFeature {
         };
         cursors = new ClusterCursors(changes, aggregations, view, shards, replies, generators, clock);
         search = new ClusterSearch(
-                changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators);
+                changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators,
+                new ShardOptions(settings, upgraded));
         forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock, faults.threads());
     }
 

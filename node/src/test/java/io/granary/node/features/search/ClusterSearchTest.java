@@ -1,6 +1,7 @@
 package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.TestNode;
@@ -155,6 +156,9 @@ class ClusterSearchTest {
         same("FT.AGGREGATE", "books", "@price:[80 120]", "LOAD", "*", "APPLY", "@price * 2", "AS", "twice", "SORTBY", "2", "@price", "DESC");
         same("FT.AGGREGATE", "books", "old stones", "APPLY", "matched_terms()", "AS", "found", "SORTBY", "2", "@price", "DESC");
         same("FT.AGGREGATE", "books", "*", "LIMIT", "0", "0");
+        same("FT.AGGREGATE", "books", "*", "LIMIT", "2", "3", "SORTBY", "2", "@price", "DESC");
+        same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "LIMIT", "0", "2");
+        same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "FILTER", "@price > 99", "SORTBY", "1", "@price");
         same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@unknown");
     }
 
@@ -195,8 +199,9 @@ class ClusterSearchTest {
 
     @Test
     void scoresDoNotDependOnTheNumberOfShards() {
-        for (String query : List.of("old bridge", "stones | towers", "ol* @town:{oslo}", "\"stone bridge\"", "~river tower", "%%towr%%")) {
-            for (String scorer : List.of("BM25STD", "BM25STD.NORM", "TFIDF.DOCNORM")) {
+        for (String query : List.of(
+                "*", "old bridge", "stones | towers", "ol* @town:{oslo}", "\"stone bridge\"", "~river tower", "%%towr%%")) {
+            for (String scorer : List.of("BM25STD", "BM25STD.NORM", "TFIDF.DOCNORM", "BM25", "DISMAX")) {
                 String[] request = {"FT.SEARCH", "books", query, "WITHSCORES", "NOCONTENT", "LIMIT", "0", "1000", "SCORER", scorer, "LANGUAGE", query.contains("stone") ? "english" : "german"};
                 Map<String, String> expected = scores(reference, request);
                 assertThat(expected).as(query).isNotEmpty();
@@ -458,5 +463,39 @@ class ClusterSearchTest {
         }
         same("FT.EXPLAIN", "books", "old bridge");
         same("FT.EXPLAINCLI", "books", "@town:{oslo}");
+    }
+
+    @Test
+    void jsonArraysAreThoseOfASingleNode() {
+        both("JSON.SET", "pan:old", "$", "{}");
+        both("FT.CREATE pans ON JSON SKIPINITIALSCAN SCHEMA $.n[*] AS n NUMERIC $.by AS by TEXT PHONETIC dm:en".split(" ", -1));
+        for (int i = 0; i < 12; i++) {
+            both("JSON.SET", "pan:" + i, "$", "{\"n\":[" + i + ",null,0.5],\"by\":\"Filip\"}");
+        }
+        same("FT.SEARCH", "pans", "*", "LIMIT", "0", "0");
+        for (String form : List.of(" DIALECT 3", " FORMAT EXPAND")) {
+            for (String request : List.of(
+                    "FT.SEARCH pans philipp SORTBY n", "FT.SEARCH pans * SORTBY n RETURN 1 by LIMIT 3 2000",
+                    "FT.AGGREGATE pans * LOAD 1 by LOAD * SORTBY 1 @n LIMIT 3 2000",
+                    "FT.AGGREGATE pans * GROUPBY 1 @by REDUCE SUM 1 @n", "FT.AGGREGATE pans * GROUPBY 0 REDUCE TOLIST 1 @by")) {
+                same((request + form).split(" ", -1));
+            }
+        }
+        both("DEL", "pan:old");
+        both("FT.DROPINDEX", "pans", "DD");
+    }
+
+    @Test
+    void theSettingsOfTheNodeThatIsAskedApplyToAllShards() {
+        both("FT.CONFIG", "SET", "DEFAULT_DIALECT", "2");
+        both("FT.CONFIG", "SET", "MAXSEARCHRESULTS", "5");
+        try {
+            both("FT.SEARCH", "books", "@price>7", "SORTBY", "price", "LIMIT", "3", "4");
+            both("FT.SEARCH", "books", "*", "LIMIT", "0", "6");
+            both("FT.EXPLAIN", "books", "@price>7");
+        } finally {
+            both("CONFIG", "SET", "search-default-dialect", "1", "search-max-search-results", "1000000");
+        }
+        await().untilAsserted(() -> same("FT.CONFIG", "GET", "*"));
     }
 }

@@ -79,6 +79,21 @@ class LinkFileTest {
         restart(true);
     }
 
+    @Simulated
+    void anIndexThatHasSkippedItsFirstScanHasItsKeysAfterARestart() {
+        for (boolean clustered : new boolean[] {true, false}) {
+            String name = "pans-" + clustered;
+            try (TestNode node = start(clustered, "3600 1"); Connection client = node.connect()) {
+                client.ask("FT.CREATE", name, "PREFIX", "1", name, "SKIPINITIALSCAN", "SCHEMA", "t", "TEXT");
+                client.ask("HSET", name, "t", "iron");
+                client.ask("SAVE");
+            }
+            try (TestNode node = start(clustered, "3600 1"); Connection client = node.connect()) {
+                assertThat(client.ask("FT.SEARCH", name, "iron", "NOCONTENT").items()).map(Frame::text).containsExactly("1", name);
+            }
+        }
+    }
+
     private void restart(boolean clustered) {
         Path file = folder.resolve(clustered ? "search-links-cluster" : "search-links");
         List<String> before;

@@ -14,6 +14,7 @@ import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
@@ -55,7 +56,8 @@ class LocalSearchesTest {
         return new LocalSearches(
                 keyspace, () -> null, new NodeCondition(), () -> true, clock,
                 new LaterReplies(() -> ByteBufAllocator.DEFAULT, keyspace.heapShare(), faults),
-                new Random(1), faults, new LinkFile(new FileDisk(), Configuration.of(), "links", NodeLog.silent(), faults));
+                new Random(1), faults, new LinkFile(new FileDisk(), Configuration.of(), "links", NodeLog.silent(), faults),
+                () -> SearchSettings.DEFAULT);
     }
 
     private static SharedIndexes.Definitions indexes(String... names) {

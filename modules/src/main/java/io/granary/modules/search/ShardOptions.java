@@ -1,0 +1,80 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.schema.Words;
+import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SearchSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** The options that a node adds to a client's request before it asks the shards. So the settings of this one node decide on the reply. */
+public final class ShardOptions {
+    /** Only with this option do shards send the arrays of dialect 3. Versions before 0.4.0 can neither send nor read them. */
+    static final String ARRAYS = "_ARRAYS";
+
+    private final Supplier<SearchSettings> current;
+    private final BooleanSupplier upgraded;
+
+    /**
+     * Creates the options of a node.
+     *
+     * @param upgraded whether all nodes have version 0.4.0 or a later one
+     */
+    public ShardOptions(Supplier<SearchSettings> current, BooleanSupplier upgraded) {
+        this.current = current;
+        this.upgraded = upgraded;
+    }
+
+    /** The options for any request. Refuses one that exceeds a limit. */
+    public List<String> of(Request request) {
+        if (request.is(0, "FT.PROFILE")) {
+            ProfileOptions profile = ProfileOptions.parse(request);
+            return of(profile.aggregates() ? "FT.AGGREGATE" : "FT.SEARCH", request, profile.text());
+        }
+        return request.count() > SearchCommand.QUERY ? of(SearchText.of(request, 0), request, SearchCommand.QUERY) : List.of();
+    }
+
+    private List<String> of(String command, Request request, int text) {
+        SearchSettings settings = current.get();
+        List<String> added = new ArrayList<>();
+        switch (command) {
+            case "FT.SEARCH", "FT.EXPLAIN", "FT.EXPLAINCLI" -> {
+                SearchOptions options = SearchOptions.parse(Words.of(request, text + 1));
+                if (options.limitRows(settings)) {
+                    added.addAll(List.of("LIMIT", Integer.toString(options.offset), Integer.toString(options.rows)));
+                }
+                addDefaults(options, settings, added);
+            }
+            case "FT.AGGREGATE" -> {
+                AggregateOptions options = AggregateOptions.parse(Words.of(request, text + 1));
+                if (options.limitRows(settings)) {
+                    added.addAll(List.of("LIMIT", "0", Integer.toString(settings.aggregateRowsMax())));
+                }
+                addDefaults(options.query, settings, added);
+            }
+            case "FT.HYBRID" -> addDefaults(HybridOptions.parse(Words.of(request, text)).query, settings, added);
+            case "FT.SPELLCHECK" -> addDefaults(SpellCheckOptions.parse(request, _ -> List.of()).query(), settings, added);
+            default -> {
+                // has no query
+            }
+        }
+        return added;
+    }
+
+    private void addDefaults(SearchOptions options, SearchSettings settings, List<String> added) {
+        if (options.dialect(settings) != options.dialect(settings.ofShard())) {
+            added.addAll(List.of("DIALECT", Integer.toString(options.dialect(settings))));
+        }
+        // shards have no partial results, so their timeout is always an error
+        if (options.timeoutMs == SearchOptions.NOT_GIVEN && settings.failsOnTimeout()) {
+            added.addAll(List.of("TIMEOUT", Integer.toString(settings.timeoutMs())));
+        }
+        if (options.wantsArrays(settings) && upgraded.getAsBoolean()) {
+            added.add(ARRAYS);
+        } else if (options.expands) {
+            throw new CommandException("ERR FORMAT EXPAND needs version 0.4.0 on all nodes of the cluster");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.granary.node.config;
+
+import static io.granary.node.config.Directive.choice;
+import static io.granary.node.config.Directive.number;
+import static io.granary.slots.command.SearchSettings.DEFAULT;
+
+import io.granary.slots.command.SearchSettings;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The directives about searches, and their present values. They have the names of Redis 8. */
+public final class SearchDirectives {
+    static final String DIALECT = "search-default-dialect";
+    static final String TIMEOUT = "search-timeout";
+    static final String ON_TIMEOUT = "search-on-timeout";
+    static final String PREFIX = "search-min-prefix";
+    static final String EXPANSIONS = "search-max-prefix-expansions";
+    static final String SEARCH_ROWS = "search-max-search-results";
+    static final String AGGREGATE_ROWS = "search-max-aggregate-results";
+
+    static final List<Directive> TABLE = List.of(
+            number(DIALECT, 1, 4, DEFAULT.dialect(), "The dialect of a query without `DIALECT`.").effective(),
+            number(TIMEOUT, 0, Long.MAX_VALUE, DEFAULT.timeoutMs(), "Milliseconds for a search without `TIMEOUT`; 0 for no limit.")
+                    .effective(),
+            choice(ON_TIMEOUT, "return", "Whether a search returns rows or an error when its time is over.", "return", "fail",
+                    "return-strict=return").effective(),
+            number(PREFIX, 1, Long.MAX_VALUE, DEFAULT.prefixMin(), "The fewest bytes beside the asterisk of a query such as `ab*`.")
+                    .effective(),
+            number(EXPANSIONS, 1, Long.MAX_VALUE, DEFAULT.expansionsMax(), "The most words or tags of a node that a pattern finds.")
+                    .effective(),
+            number(SEARCH_ROWS, -1, Long.MAX_VALUE, DEFAULT.searchRowsMax(), "The highest `LIMIT` of `FT.SEARCH`; -1 for no limit.")
+                    .effective(),
+            number(AGGREGATE_ROWS, -1, Long.MAX_VALUE, -1, "The most rows of `FT.AGGREGATE`; -1 for no limit.").effective());
+
+    private final Configuration configuration;
+
+    public SearchDirectives(Configuration configuration) {
+        this.configuration = configuration;
+    }
+
+    public void onChange(ChangeListener action) {
+        configuration.choice(ON_TIMEOUT).onChange(action);
+        Stream.of(DIALECT, TIMEOUT, PREFIX, EXPANSIONS, SEARCH_ROWS, AGGREGATE_ROWS)
+                .forEach(name -> configuration.number(name).onChange(action));
+    }
+
+    public SearchSettings current() {
+        return new SearchSettings(
+                value(DIALECT), value(TIMEOUT), configuration.choice(ON_TIMEOUT).is("fail"), value(PREFIX), value(EXPANSIONS),
+                value(SEARCH_ROWS), value(AGGREGATE_ROWS));
+    }
+
+    private int value(String name) {
+        long value = configuration.number(name).value();
+        return value < 0 ? SearchSettings.UNLIMITED : (int) Math.min(value, SearchSettings.UNLIMITED);
+    }
+}
