@@ -42,7 +42,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         KeySources sources = sources(base, storage, peers, node);
         SourcedKeys sourcedKeys = sources.any() ? sources : null;
         NodeFeature indexes = new LocalIndexes(
-                storage.keyspace(), base.condition(), node::loops, node::background, base.clock(), linkFile(base, "search-links"));
+                storage.keyspace(), base.condition(), node::loops, node::background, base.clock(), linkFile(base, "search-links"),
+                peers.agreement().indexes());
         NodeFeature undo = undo(base, storage, peers, copies, node);
         NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
                 peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), peers.agreement()::isCatchingUp,

@@ -42,6 +42,7 @@ record HybridReply(long total, long begunMs) implements ReplyForm {
         reply.status("warnings");
         ReplyForm.warnings(reply, timedOut);
         reply.status("execution_time");
-        reply.dbl((double) (nowMs - begunMs));
+        // the clock has whole milliseconds, and no search takes no time
+        reply.dbl((double) Math.max(1, nowMs - begunMs));
     }
 }

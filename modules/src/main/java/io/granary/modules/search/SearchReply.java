@@ -6,7 +6,6 @@ import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.rows.ExpandedValues;
-import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.storage.Scores;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.SlotCall;
@@ -156,9 +155,7 @@ final class SearchReply extends RowsReply<Ranked> {
         return texts == null ? value : texts.show(name, value);
     }
 
-    /** Whether a field has a meaning for the index alone. */
     private boolean isHidden(String name) {
-        Definition definition = index.definition();
-        return name.equals(definition.scoreField()) || name.equals(definition.languageField()) || name.equals(definition.payloadField());
+        return index.definition().hides(name);
     }
 }

@@ -43,6 +43,7 @@ public final class Indexes implements KeyFollower {
     private final NavigableMap<String, Index> indexes = new TreeMap<>();
     private Map<String, String> aliases = Map.of();
     private volatile boolean haveTemporary;
+    private volatile int count;
     private boolean definitionsChanged = true;
 
     private final FirstScans scans;
@@ -111,6 +112,7 @@ public final class Indexes implements KeyFollower {
                 make(definition);
             }
         }
+        count = indexes.size();
         latest.fullReads(FullReads.of(catalog.indexes().values()));
         haveTemporary = catalog.indexes().values().stream().anyMatch(definition -> definition.idleSecondsMax() > 0);
         indexes.forEach((name, index) -> index.words().synonyms(catalog.synonyms().getOrDefault(name, Synonyms.NONE)));
@@ -313,6 +315,7 @@ public final class Indexes implements KeyFollower {
         sweeps.end();
         indexes.values().forEach(Index::close);
         indexes.clear();
+        count = 0;
         scans.clear();
         changes.clear();
         numbers.clear();
@@ -359,6 +362,11 @@ public final class Indexes implements KeyFollower {
     /** The names of the temporary indexes that were not used for too long. */
     public List<String> forgotten() {
         return indexes.values().stream().filter(index -> index.definition().isForgotten(index.idleMs(nowMs))).map(index -> index.definition().name()).toList();
+    }
+
+    /** The number of indexes that are made. Needs no lock. */
+    public int count() {
+        return count;
     }
 
     /** Whether an index is temporary. Needs no lock. */

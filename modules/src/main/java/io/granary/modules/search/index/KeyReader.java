@@ -77,6 +77,10 @@ public final class KeyReader {
         trees = store.newTrees();
     }
 
+    public static KeyReader ofHashes(SlotStore store) {
+        return new KeyReader(new KeysOfSlot(store, ""), false);
+    }
+
     /** Opens a key. Returns false if it does not exist or has another type. The key must not change while it is read. */
     public boolean open(String key, long atMs) {
         return open(find(key), atMs);

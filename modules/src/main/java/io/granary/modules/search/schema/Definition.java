@@ -233,4 +233,9 @@ public record Definition(
         }
         return null;
     }
+
+    /** Whether a field of a key has a meaning for the index alone, so that replies leave it out. */
+    public boolean hides(String source) {
+        return source.equals(scoreField) || source.equals(languageField) || source.equals(payloadField);
+    }
 }

@@ -71,6 +71,10 @@ final class Definitions {
 
     /** The definition with a name or an alias; null if there is none. */
     @Nullable Definition find(String name) {
+        return find(shared, name);
+    }
+
+    static @Nullable Definition find(SharedIndexes shared, String name) {
         SharedIndexes.Definitions present = shared.present();
         String own = present.indexes().containsKey(name) ? name : present.aliases().getOrDefault(name, name);
         List<String> arguments = present.indexes().get(own);

@@ -1,11 +1,17 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.DocumentCommands;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.NodeFeature;
+import io.granary.node.info.InfoSection;
 import io.granary.node.network.EventLoops;
+import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
+import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** The periodic work on the search indexes that lie in one slot. A node has these with and without a cluster. */
@@ -17,6 +23,7 @@ public final class LocalIndexes implements NodeFeature {
     private final Supplier<BackgroundCommands> background;
     private final Clock clock;
     private final LinkFile links;
+    private final SharedIndexes ofCluster;
 
     /**
      * @param background makes what deletes temporary indexes
@@ -24,13 +31,24 @@ public final class LocalIndexes implements NodeFeature {
      */
     public LocalIndexes(
             Keyspace keyspace, NodeCondition condition, Supplier<EventLoops> loops, Supplier<BackgroundCommands> background, Clock clock,
-            LinkFile links) {
+            LinkFile links, SharedIndexes ofCluster) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.loops = loops;
         this.background = background;
         this.clock = clock;
         this.links = links;
+        this.ofCluster = ofCluster;
+    }
+
+    @Override
+    public List<Command<NodeCall>> commands() {
+        return new DocumentCommands(name -> Definitions.find(ofCluster, name)).table();
+    }
+
+    @Override
+    public List<InfoSection> sections() {
+        return List.of(new SearchSection(keyspace, ofCluster));
     }
 
     @Override

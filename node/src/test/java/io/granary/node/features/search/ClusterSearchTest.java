@@ -142,6 +142,9 @@ class ClusterSearchTest {
         same("FT.SEARCH", "books", "@nothing:{x}");
         same("FT.SEARCH", "books", "@town:{oslo", "NOCONTENT");
         same("FT.SEARCH", "books", "*", "SORTBY", "unknown");
+        both("FT.MGET", "books", "book:7");
+        both("FT.DEL", "books", "book:7");
+        same("FT.SEARCH", "books", "@price:[7 7]");
     }
 
     @Test
