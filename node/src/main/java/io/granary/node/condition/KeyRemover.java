@@ -40,8 +40,9 @@ public final class KeyRemover implements AutoCloseable {
     private static final long SEARCH_PAUSE_MS = 50;
     private static final long LONG_SEARCH_PAUSE_MS = 1000;
 
-    /** The part of a limit by which writes may exceed it while expired keys wait for their removal. */
-    private static final long ADVANCE_DIVISOR = 4;
+    /** The part of a limit by which writes may exceed it while expired keys are being removed, and while their slots are busy. */
+    private static final long UNFINISHED_DIVISOR = 4;
+    private static final long BLOCKED_DIVISOR = 16;
 
     private static final int DELETES_PER_APPEND = 32;
 
@@ -214,8 +215,12 @@ public final class KeyRemover implements AutoCloseable {
             ExpiryProgress progress = search(number, thorough, enough);
             searchedMs = progress == ExpiryProgress.DONE ? nowMs : 0;
             long limitBytes = number == MemoryGroups.ANY ? guard.effectiveLimit() : groups.limitBytes(number);
-            return progress == ExpiryProgress.UNFINISHED && shared.settings().policy() != EvictionPolicy.NOEVICTION
-                    || excess.getAsLong() <= (progress == ExpiryProgress.DONE ? 0 : limitBytes / ADVANCE_DIVISOR);
+            return switch (progress) {
+                case DONE -> excess.getAsLong() <= 0;
+                case BLOCKED -> excess.getAsLong() <= limitBytes / BLOCKED_DIVISOR;
+                case UNFINISHED -> shared.settings().policy() != EvictionPolicy.NOEVICTION
+                        || excess.getAsLong() <= limitBytes / UNFINISHED_DIVISOR;
+            };
         }
 
         private boolean evict(LongSupplier bytes) {

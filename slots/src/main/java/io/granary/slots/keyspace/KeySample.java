@@ -26,8 +26,8 @@ final class KeySample {
     /** How many empty buckets a sample passes to find one with keys. */
     private static final int GAP_MAX = 64;
 
-    /** After this time, the keys may be spread over the slots in another way. */
-    private static final long DRAW_MS = 50;
+    /** After this time, the keys may be spread over the slots in another way. A thread with many samples counts them sooner. */
+    private static final long DRAW_MS = 500;
 
     private final Keyspace keyspace;
     private final MemorySegment memory;

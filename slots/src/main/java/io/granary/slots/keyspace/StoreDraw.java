@@ -4,7 +4,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Chooses stores at random, so that each key has about the same chance to lie in a random bucket of the next store. It reads the numbers
- * of keys of all slots once for hundreds of choices. It takes no lock, and only one thread may use it.
+ * of keys of all slots once for many choices. It takes no lock, and only one thread may use it.
  */
 final class StoreDraw {
 

@@ -28,6 +28,8 @@ class ManyLoopsTest {
 
     private static final long SECONDS = Long.getLong("granary.seconds", 300);
     private static final long LIMIT_BYTES = 32 << 20;
+    /** The size of the values that fill the cache before the load begins. */
+    private static final int FILLER_BYTES = 500_000;
     private static final int NODE_TIMEOUT_MS = 15_000;
     private static final String VALUE = "v".repeat(200);
 
@@ -57,6 +59,9 @@ class ManyLoopsTest {
             cluster.awaitSettled();
             TrialNode primary = cluster.primaries().getFirst();
             TrialNode replica = cluster.replicaOf(primary);
+            for (int i = 0; i < LIMIT_BYTES / FILLER_BYTES; i++) {
+                primary.ask("SETRANGE", "filler:" + i, FILLER_BYTES, "x");
+            }
             primary.ask("CONFIG", "RESETSTAT");
 
             long mostBytes = write(primary);
