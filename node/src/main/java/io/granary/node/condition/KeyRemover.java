@@ -181,7 +181,12 @@ public final class KeyRemover implements AutoCloseable {
         }
 
         private Eviction newEviction() {
-            return new Eviction(keyspace, number, shared.settings(), guard::mayEvict, this::toleratesBlessed);
+            return new Eviction(keyspace, number, shared.settings(), this::mayEvict, this::toleratesBlessed);
+        }
+
+        /** A running eviction ends when CONFIG SET replaces its policy, because the new one may protect the keys. */
+        private boolean mayEvict() {
+            return guard.mayEvict() && eviction.settings() == shared.settings() && (number != MemoryGroups.ANY || !groups.active());
         }
 
         /** Blessed keys may exceed {@code maxmemory}, but not the limit of their group. */

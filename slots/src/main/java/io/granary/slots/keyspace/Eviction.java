@@ -98,13 +98,13 @@ public final class Eviction {
                 // Memory of flushed or evicted keys is freed first, so that no other keys are evicted in its place.
                 keyspace.freeFlushed();
             } else if (!hasKeys()) {
-                return excess.getAsLong() <= 0;
+                return needsNoKey(excess);
             } else if (evictBatch(bytes + settings.spareBytes, nowMs, random, log) || evictNext(nowMs, log)) {
                 blessed = 0;
                 ends = 0;
             } else if (isExhausted()) {
                 ends = 0;
-                return !allowed.getAsBoolean() || excess.getAsLong() <= 0;
+                return needsNoKey(excess);
             } else if (blocked && blessed == blessedBefore) {
                 return true;
             }
@@ -114,6 +114,11 @@ public final class Eviction {
             }
         }
         return true;
+    }
+
+    /** Other threads may have made room by removing the last keys. */
+    private boolean needsNoKey(LongSupplier excess) {
+        return !allowed.getAsBoolean() || keyspace.isFreeing() || excess.getAsLong() <= 0;
     }
 
     /** Whether the latest search without success has found blessed keys. */
