@@ -508,6 +508,11 @@ public final class ClientSession extends ClientState {
         return registry().running() == this;
     }
 
+    /** Sets whether the changes that this thread makes count as changes by this client. The thread runs a batch of its requests. */
+    public void running(boolean on) {
+        registry().running(on ? this : null);
+    }
+
     /** Runs a task on behalf of this blocked client: changes in the task count as changes by the client. From any thread. */
     public void runFor(Runnable task) {
         ClientSession before = registry().running();

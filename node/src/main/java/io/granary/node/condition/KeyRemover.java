@@ -40,7 +40,7 @@ public final class KeyRemover implements AutoCloseable {
     private static final long SEARCH_PAUSE_MS = 50;
     private static final long LONG_SEARCH_PAUSE_MS = 1000;
 
-    /** The part of a limit by which writes may exceed it while expired keys are being removed, and while their slots are busy. */
+    /** The part of a limit by which writes may exceed it while expired keys are being removed, and while busy slots have the keys. */
     private static final long UNFINISHED_DIVISOR = 4;
     private static final long BLOCKED_DIVISOR = 16;
 
@@ -62,6 +62,7 @@ public final class KeyRemover implements AutoCloseable {
     private final BooleanSupplier outOfTime = this::isOutOfTime;
     private long endNanos;
     private long nowMs;
+    private boolean stalled;
 
     KeyRemover(
             MemoryGuard guard, Keyspace keyspace, NodeCondition condition, Clock clock, RandomGenerator random, UnitLog log,
@@ -85,6 +86,7 @@ public final class KeyRemover implements AutoCloseable {
      * @return the error for the write; null if there is room, or if removals are about to make it
      */
     public @Nullable CommandException refusal(long written) {
+        stalled = false;
         if (guard.freeBytes(written) >= 0 || !guard.mayEvict()) {
             return null;
         }
@@ -98,6 +100,11 @@ public final class KeyRemover implements AutoCloseable {
             aboveReserve |= groups.aboveReserve(number) >= 0;
         }
         return aboveReserve && guard.freeBytes() < 0 && !limit(MemoryGroups.ANY).makeRoom() ? Errors.OUT_OF_MEMORY : null;
+    }
+
+    /** Whether the write of the latest {@link #refusal} should wait: it is far above a limit, and busy slots have the keys to remove. */
+    public boolean isStalled() {
+        return stalled;
     }
 
     /** Removes keys for a moment if any limit is exceeded. Returns whether there is more to remove. */
@@ -172,6 +179,10 @@ public final class KeyRemover implements AutoCloseable {
         /** Whether the latest eviction has found only blessed keys. */
         private boolean onlyBlessed;
 
+        /** Whether busy slots have stopped the latest search for expired keys, and the latest eviction. */
+        private boolean searchBlocked;
+        private boolean evictionBlocked;
+
         Limit(int number) {
             this.number = number;
             shared = number == MemoryGroups.ANY ? guard.eviction() : groups.eviction(number);
@@ -197,10 +208,13 @@ public final class KeyRemover implements AutoCloseable {
         /** Returns false if the limit is exceeded and no key may be removed. */
         boolean makeRoom() {
             onlyBlessed = false;
+            searchBlocked = false;
+            evictionBlocked = false;
             boolean room = nowMs != searchedMs && removeExpired(false)
                     || searchThoroughly(thoroughHelped ? SEARCH_PAUSE_MS : LONG_SEARCH_PAUSE_MS)
                     || (number == MemoryGroups.ANY && groups.active() ? evictFromLargest() : evict(excess))
                     || searchThoroughly(thoroughHelped ? 0 : SEARCH_PAUSE_MS);
+            stalled |= (room ? evictionBlocked : searchBlocked) && excess.getAsLong() > limitBytes() / BLOCKED_DIVISOR;
             guard.afterRemovals();
             return room || onlyBlessed && toleratesBlessed();
         }
@@ -219,13 +233,17 @@ public final class KeyRemover implements AutoCloseable {
         private boolean removeExpired(boolean thorough) {
             ExpiryProgress progress = search(number, thorough, enough);
             searchedMs = progress == ExpiryProgress.DONE ? nowMs : 0;
-            long limitBytes = number == MemoryGroups.ANY ? guard.effectiveLimit() : groups.limitBytes(number);
+            searchBlocked = progress == ExpiryProgress.BLOCKED;
             return switch (progress) {
                 case DONE -> excess.getAsLong() <= 0;
-                case BLOCKED -> excess.getAsLong() <= limitBytes / BLOCKED_DIVISOR;
+                case BLOCKED -> excess.getAsLong() <= limitBytes() / BLOCKED_DIVISOR;
                 case UNFINISHED -> shared.settings().policy() != EvictionPolicy.NOEVICTION
-                        || excess.getAsLong() <= limitBytes / UNFINISHED_DIVISOR;
+                        || excess.getAsLong() <= limitBytes() / UNFINISHED_DIVISOR;
             };
+        }
+
+        private long limitBytes() {
+            return number == MemoryGroups.ANY ? guard.effectiveLimit() : groups.limitBytes(number);
         }
 
         private boolean evict(LongSupplier bytes) {
@@ -234,6 +252,7 @@ public final class KeyRemover implements AutoCloseable {
             }
             boolean room = eviction.makeRoom(bytes, nowMs, random, outOfTime, evicted);
             onlyBlessed = !room && eviction.leftOnlyBlessed();
+            evictionBlocked = eviction.isBlocked();
             shared.ended(!room, onlyBlessed);
             return room;
         }
@@ -254,6 +273,7 @@ public final class KeyRemover implements AutoCloseable {
                     exhausted |= 1L << largest;
                     blessed |= limit(largest).onlyBlessed;
                 } else if (isOutOfTime() || step.getAsLong() > 0) {
+                    evictionBlocked = limit(largest).evictionBlocked;
                     break;
                 }
             }

@@ -60,6 +60,9 @@ final class Admission {
     /** The error for a replica that reads or writes data. A replica gets no reply, and no other node would learn of its change. */
     private static final CommandException REPLICA = Errors.err("Replica can't interact with the keyspace");
 
+    /** After this time, a write tries again to remove keys of busy slots. */
+    private static final long STALL_NANOS = 5_000_000;
+
     private final DispatchServices services;
     private final NodeCondition condition;
     private final Permissions permissions;
@@ -215,7 +218,12 @@ final class Admission {
         if (redirect != null) {
             return new Verdict.Refuse(redirect, true);
         }
-        outOfMemory = (unit.flags() & WrittenGroups.MAY_ADD) == 0 || waitsForMemory(unit) ? null : memory.refusal(session, unit);
+        boolean needsRoom = (unit.flags() & WrittenGroups.MAY_ADD) != 0 && !waitsForMemory(unit);
+        outOfMemory = needsRoom ? memory.refusal(session, unit) : null;
+        if (needsRoom && memory.isStalled()) {
+            suspend(session, STALL_NANOS);
+            return Verdict.Wait.FOR_RESUME;
+        }
         if (outOfMemory != null && unit.has(CommandFlag.DENYOOM)) {
             services.memory().groups().countRefused(outOfMemory);
             return new Verdict.Refuse(outOfMemory, false);
@@ -261,9 +269,13 @@ final class Admission {
         if (leftNanos <= 0) {
             return false;
         }
-        session.suspension().suspend();
-        session.channel().eventLoop().schedule(() -> session.suspension().wake(), leftNanos, TimeUnit.NANOSECONDS);
+        suspend(session, leftNanos);
         return true;
+    }
+
+    private static void suspend(ClientSession session, long nanos) {
+        session.suspension().suspend();
+        session.channel().eventLoop().schedule(() -> session.suspension().wake(), nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Carries out what the rules of a test say about a command. Returns null if the command runs. */

@@ -297,7 +297,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             slotCounts.settle();
         }
         long nanos = time.lapNanos() - begunNanos;
-        admission.memory().afterBatch(nanos);
+        admission.memory().afterBatch(session, nanos);
         if (log.active()) {
             log.wake();
         }

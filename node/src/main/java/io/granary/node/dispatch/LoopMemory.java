@@ -1,6 +1,7 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.client.Caller;
+import io.granary.node.client.ClientSession;
 import io.granary.node.condition.KeyRemover;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Expiry.</b> After some time with writes, the event loop samples keys. While many have expired, it removes them for up to twice the
  * time that the writes have taken.
+ *
+ * <p>No client counts as running during a removal. Otherwise a client that tracks the key would be taken for the author of the change.
  */
 final class LoopMemory implements AutoCloseable {
 
@@ -101,17 +104,28 @@ final class LoopMemory implements AutoCloseable {
     }
 
     /** Makes room for a unit that may add data. Returns its error if there is none. No lock is held. */
-    @Nullable CommandException refusal(Caller caller, Unit unit) {
-        long groups = groupsOf(caller, unit);
+    @Nullable CommandException refusal(ClientSession session, Unit unit) {
+        long groups = groupsOf(session, unit);
         added = true;
         written |= groups;
         creditBytes = SPENT;
-        return remover.refusal(groups);
+        session.running(false);
+        try {
+            return remover.refusal(groups);
+        } finally {
+            session.running(true);
+        }
+    }
+
+    /** Whether the unit of the latest {@link #refusal} has to wait, whatever the result was. */
+    boolean isStalled() {
+        return remover.isStalled();
     }
 
     /** Removes keys after a batch that has taken so long, so that the next request finds the node within its limits. No lock is held. */
-    void afterBatch(long nanos) {
+    void afterBatch(ClientSession session, long nanos) {
         if ((added || version != guard.version()) && !condition.halted()) {
+            session.running(false);
             try {
                 keepLimits();
                 expire(added ? nanos : 0);

@@ -6,8 +6,13 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.config.BadValueException;
+import io.granary.slots.Slot;
+import io.granary.slots.keyspace.StripeLock;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -41,7 +46,8 @@ class LoopRemovalsTest {
         loop.configuration.set(List.of(namesAndValues), false);
     }
 
-    private void addExpired(String request) {
+    /** Afterwards, what the requests have added with {@code PX 1} has expired. */
+    private void addAndLetExpire(String request) {
         assertThat(send(request, 2 * KEYS)).doesNotContain("-");
         long expiredMs = System.currentTimeMillis() + 2;
         await().pollInterval(Duration.ofMillis(1)).until(() -> System.currentTimeMillis() > expiredMs);
@@ -60,7 +66,7 @@ class LoopRemovalsTest {
             configure("maxmemory", "1900kb");
         }
         send("SET k:living# $ EX 1000", KEYS);
-        addExpired(request);
+        addAndLetExpire(request);
 
         assertThat(send("SET k:new# $", KEYS)).isEqualTo("+OK\r\n".repeat(KEYS));
         assertThat(loop.keyspace.stats().evicted()).isZero();
@@ -70,7 +76,7 @@ class LoopRemovalsTest {
     @ParameterizedTest
     @ValueSource(strings = {"SET dead# v PX 1", "SET {tag}# v PX 1", "HSETEX dead# PX 1 FIELDS 1 f v"})
     void writesRemoveExpiredDataWithoutALimit(String request) {
-        addExpired(request);
+        addAndLetExpire(request);
         loop.letTimeRun();
         for (int i = 0; i < 100_000 && loop.keyspace.size(0) > KEYS / 10; i++) {
             send("SET other v", 100);
@@ -90,6 +96,23 @@ class LoopRemovalsTest {
     void aShortRequestThatAddsMuchSpendsTheCredit() throws Exception {
         configure("maxmemory", "200000");
         assertThat(client.send("SET k v\r\nSETRANGE k 300000 v\r\nSET l v\r\n")).startsWith("+OK\r\n:300001\r\n-OOM");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EX 1000, volatile-lru", "PX 1, noeviction"})
+    void writesWaitFarAboveTheLimitWhileABusySlotHasAllKeysToRemove(String expiry, String policy) throws Exception {
+        addAndLetExpire("SET {a}# $ " + expiry);
+        long limit = loop.keyspace.usedMemory() + 100_000;
+        configure("maxmemory", Long.toString(limit), "maxmemory-policy", policy);
+        StripeLock busy = loop.keyspace.lock(Slot.of("a".getBytes(StandardCharsets.US_ASCII)));
+        StringBuilder replies = new StringBuilder();
+        try (ExecutorService holder = Executors.newSingleThreadExecutor()) {
+            holder.submit(busy::lock).get();
+            replies.append(send("SETRANGE {b}# 9999 x", 35));
+            assertThat(loop.keyspace.usedMemory()).isBetween(limit, limit + limit / 16 + 20_000);
+            holder.submit(busy::unlock).get();
+        }
+        await().pollInSameThread().untilAsserted(() -> assertThat(replies.append(client.received())).hasToString(":10000\r\n".repeat(35)));
     }
 
     @Test

@@ -94,7 +94,8 @@ class LoopScalingTest {
             return switch (this) {
                 case GET, GET_WITHOUT_CLUSTER -> encode("GET", key(random.nextInt(KEYS)));
                 case SET, SET_WITH_LOG, SET_WITHOUT_CLUSTER -> encode("SET", key(random.nextInt(KEYS)), VALUE);
-                case NEW_KEYS -> number < all / 2 ? encode("SET", key(first + number), VALUE) : encode("DEL", key(first + number - all / 2));
+                case NEW_KEYS ->
+                        number < all / 2 ? encode("SET", key(first + number), VALUE) : encode("DEL", key(first + number - all / 2));
                 case EXPIRY -> encode("SET", key(first + number), VALUE, "PX", "100");
                 case FULL_CACHE, FULL_CACHE_WITH_LOG -> encode("SET", key(first + number), VALUE);
             };

@@ -121,6 +121,11 @@ public final class Eviction {
         return !allowed.getAsBoolean() || keyspace.isFreeing() || excess.getAsLong() <= 0;
     }
 
+    /** Whether the latest batch has waited in vain for the lock of a slot. */
+    public boolean isBlocked() {
+        return blocked;
+    }
+
     /** Whether the latest search without success has found blessed keys. */
     public boolean leftOnlyBlessed() {
         return blessed > 0;

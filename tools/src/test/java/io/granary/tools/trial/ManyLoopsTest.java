@@ -51,8 +51,8 @@ class ManyLoopsTest {
 
     @Test
     void aFullCacheRefusesNoWriteAndKeepsItsReplica() throws Exception {
-        Program granary = new Program("granary", List.of(
-                "env", "JAVA25_HOME=" + System.getProperty("java.home"), TestDistribution.built().resolve("bin/granary-server").toString()));
+        Program granary = new Program("granary", List.of("env", "JAVA25_HOME=" + System.getProperty("java.home"),
+                TestDistribution.built().resolve("bin/granary-server").toString()));
         try (TrialCluster cluster = TrialCluster.start(List.of(granary, granary), NodePorts.next(2), folder, NODE_TIMEOUT_MS,
                 "--io-threads", "16", "--maxmemory", Long.toString(LIMIT_BYTES), "--maxmemory-policy", "allkeys-lru",
                 "--enable-debug-command", "yes")) {
