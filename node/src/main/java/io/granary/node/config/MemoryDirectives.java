@@ -12,8 +12,8 @@ final class MemoryDirectives {
     static final List<Directive> TABLE = List.of(
             size("maxmemory", 0, WholeNumber.UNBOUNDED, 0,
                     "The maximum memory for data; 0 for no limit. Above it, the node evicts keys or refuses writes. A running "
-                            + "node accepts up to 25 GiB. It accepts more only up to twice the value at its start, or up to "
-                            + "four fifths of the memory of the machine if that is less.")
+                            + "node reaches up to 25 GiB, or all memory of a larger machine if it has started with no limit or one above "
+                            + "12.8 GiB. It reports a limit that it cannot reach as the problem `maxmemory-unreachable`.")
                     .effective().ofNode(),
             of("maxmemory-policy",
                     new OneOf("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
