@@ -1,6 +1,5 @@
 package io.granary.gossip;
 
-import io.granary.slots.Slot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -21,13 +20,11 @@ public final class ClusterInfoText {
         int assigned = 0;
         int suspected = 0;
         int failed = 0;
-        for (int slot = 0; slot < Slot.COUNT; slot++) {
-            NodeView owner = view.owner(slot);
-            if (owner != null) {
-                assigned++;
-                failed += owner.is(NodeFlag.FAIL) ? 1 : 0;
-                suspected += !owner.is(NodeFlag.FAIL) && owner.is(NodeFlag.PFAIL) ? 1 : 0;
-            }
+        for (ClusterView.OwnedRange range : view.ranges()) {
+            int slots = range.last() - range.first() + 1;
+            assigned += slots;
+            failed += range.owner().is(NodeFlag.FAIL) ? slots : 0;
+            suspected += !range.owner().is(NodeFlag.FAIL) && range.owner().is(NodeFlag.PFAIL) ? slots : 0;
         }
         Map<String, String> fields = new LinkedHashMap<>();
         fields.put("cluster_state", view.ok() ? "ok" : "fail");

@@ -3,6 +3,7 @@ package io.granary.gossip;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class ClusterView {
     private final List<LinkView> links;
     private final MessageCounts counts;
     private final HandOvers handOvers;
+
+    /** Computed at the first use. Each thread gets an equal list. */
+    private volatile @Nullable List<OwnedRange> ranges;
 
     /**
      * The owner of each slot, by slot number: an index into the list of nodes, or {@link #NO_OWNER}. Slots change far less
@@ -122,18 +126,27 @@ public final class ClusterView {
 
     /** All ranges of neighbouring slots that have one owner, in ascending order; slots without an owner are left out. */
     public List<OwnedRange> ranges() {
-        List<OwnedRange> ranges = new ArrayList<>();
-        int start = 0;
-        for (int slot = 1; slot <= Slot.COUNT; slot++) {
-            if (slot == Slot.COUNT || owners.places[slot] != owners.places[start]) {
-                NodeView owner = owners.of(start);
-                if (owner != null) {
-                    ranges.add(new OwnedRange(start, slot - 1, owner));
-                }
-                start = slot;
-            }
+        List<OwnedRange> known = ranges;
+        if (known == null) {
+            known = findRanges();
+            ranges = known;
         }
-        return ranges;
+        return new ArrayList<>(known);
+    }
+
+    private List<OwnedRange> findRanges() {
+        List<OwnedRange> found = new ArrayList<>();
+        int first = 0;
+        while (first < Slot.COUNT) {
+            int further = Arrays.mismatch(owners.places, first, Slot.COUNT - 1, owners.places, first + 1, Slot.COUNT);
+            int last = further < 0 ? Slot.COUNT - 1 : first + further;
+            NodeView owner = owners.of(first);
+            if (owner != null) {
+                found.add(new OwnedRange(first, last, owner));
+            }
+            first = last + 1;
+        }
+        return found;
     }
 
     /** Slots {@code first} to {@code last}, both included, and who owns them. */

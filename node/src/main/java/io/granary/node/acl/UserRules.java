@@ -2,6 +2,7 @@ package io.granary.node.acl;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The rules of one user at one moment. They are immutable, and a change replaces them as a whole. */
 public final class UserRules {
@@ -12,6 +13,9 @@ public final class UserRules {
     private final List<String> passwords;
     private final List<Selector> selectors;
     private final boolean unrestricted;
+
+    /** Made at the first use. Each thread gets an equal text. */
+    private @Nullable String shown;
 
     /**
      * @param nopass         whether every password works
@@ -85,6 +89,15 @@ public final class UserRules {
 
     /** As ACL LIST, ACL SAVE and CONFIG REWRITE show the rules. */
     public String text() {
+        String known = shown;
+        if (known == null) {
+            known = describe();
+            shown = known;
+        }
+        return known;
+    }
+
+    private String describe() {
         StringBuilder text = new StringBuilder(String.join(" ", flags())).append(' ');
         passwords.forEach(hash -> text.append('#').append(hash).append(' '));
         text.append(root().text());

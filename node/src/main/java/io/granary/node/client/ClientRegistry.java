@@ -194,7 +194,10 @@ public final class ClientRegistry {
 
     /** All sessions by ascending id. */
     public List<ClientSession> all() {
-        List<ClientSession> all = new ArrayList<>(sessions.values());
+        return sorted(new ArrayList<>(sessions.values()));
+    }
+
+    private static List<ClientSession> sorted(List<ClientSession> all) {
         // The AOT cache contains this lambda, but not those of Comparator. The JVM would generate them during a failover.
         all.sort((one, other) -> Long.compare(one.id(), other.id()));
         return all;
@@ -210,9 +213,15 @@ public final class ClientRegistry {
         return false;
     }
 
-    /** The sessions of the server that this client uses, by ascending id. A node in a cluster may have a second server. */
-    public List<ClientSession> all(ClientSession client) {
-        return all().stream().filter(session -> session.standaloneServer() == client.standaloneServer()).toList();
+    /** The sessions that fulfil a condition, by ascending id. */
+    public List<ClientSession> matching(Predicate<ClientSession> condition) {
+        List<ClientSession> found = new ArrayList<>();
+        for (ClientSession session : sessions.values()) {
+            if (condition.test(session)) {
+                found.add(session);
+            }
+        }
+        return sorted(found);
     }
 
     /** The figures of all clients together. They include what the client that asks has done earlier in its pipeline. */

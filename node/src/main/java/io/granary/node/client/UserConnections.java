@@ -15,11 +15,7 @@ public final class UserConnections implements UserListener {
 
     @Override
     public void deleted(User user) {
-        for (ClientSession session : registry.all()) {
-            if (session.user() == user) {
-                end(session);
-            }
-        }
+        registry.matching(session -> session.user() == user).forEach(this::end);
     }
 
     /** Checks each client on its own event loop, because only that event loop knows the client's subscriptions. */

@@ -68,7 +68,7 @@ public final class SlotStatsCommand {
 
     private long bytes(int slot) {
         long bytes = 0;
-        for (int database = 0; database < keyspace.databases(); database++) {
+        for (int database = 0; database < keyspace.databases(); database = keyspace.numbers().nextAt(slot, database)) {
             SlotStore store = keyspace.storeIfPresent(database, slot);
             bytes += store == null ? 0 : store.bytes();
         }

@@ -21,6 +21,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
 import java.security.SecureRandom;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -152,11 +153,10 @@ public final class AclReports {
             throw Errors.err("ACL GENPASS argument must be the number of bits for the output password, a positive number up to "
                     + PASSWORD_BITS_MAX);
         }
-        StringBuilder digits = new StringBuilder();
-        for (long i = 0; i < bits; i += BITS_PER_DIGIT) {
-            digits.append(Character.forDigit(random.nextInt(1 << BITS_PER_DIGIT), 1 << BITS_PER_DIGIT));
-        }
-        call.reply().bulk(digits.toString());
+        int digits = (int) Math.ceilDiv(bits, BITS_PER_DIGIT);
+        byte[] bytes = new byte[Math.ceilDiv(digits, 2)];
+        random.nextBytes(bytes);
+        call.reply().bulk(HexFormat.of().formatHex(bytes).substring(0, digits));
     }
 
     private void log(NodeCall call) {

@@ -297,11 +297,8 @@ public final class ClientCommands {
                 }
             }
         } else {
-            ClientFilter filter = ClientFilter.parse(call, false);
-            for (ClientSession session : registry.all(call.session())) {
-                if (filter.matches(session, call.session(), call.nowMs())) {
-                    lines.append(ClientText.of(session, call.nowMs())).append('\n');
-                }
+            for (ClientSession session : ClientFilter.parse(call, false).select(call.session(), call.nowMs())) {
+                lines.append(ClientText.of(session, call.nowMs())).append('\n');
             }
         }
         call.reply().verbatim("txt", lines.toString().getBytes(StandardCharsets.ISO_8859_1));
@@ -338,14 +335,12 @@ public final class ClientCommands {
                 call.argc() == 3 ? ClientFilter.ofAddress(call.request().toText(2)) : ClientFilter.parse(call, true);
         int killed = 0;
         boolean self = false;
-        for (ClientSession session : registry.all(call.session())) {
-            if (filter.matches(session, call.session(), call.nowMs())) {
-                killed++;
-                if (session == call.session()) {
-                    self = true;
-                } else {
-                    session.close();
-                }
+        for (ClientSession session : filter.select(call.session(), call.nowMs())) {
+            killed++;
+            if (session == call.session()) {
+                self = true;
+            } else {
+                session.close();
             }
         }
         if (call.argc() > 3) {

@@ -10,10 +10,13 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Selects the clients of CLIENT KILL and CLIENT LIST by the options of Redis and Valkey 9. All conditions have to match. */
 final class ClientFilter {
@@ -181,8 +184,19 @@ final class ClientFilter {
         return ip.startsWith("[") && ip.endsWith("]") ? ip.substring(1, ip.length() - 1) : ip;
     }
 
-    boolean matches(ClientSession session, ClientSession caller, long nowMs) {
-        return !(skipsCaller && session == caller) && (ids.isEmpty() || ids.contains(session.id())) && !excludedIds.contains(session.id())
-                && conditions.values().stream().allMatch(each -> each.matches(session, nowMs));
+    /** The matching clients of the caller's server, by ascending id. A node in a cluster may have further servers. */
+    List<ClientSession> select(ClientSession caller, long nowMs) {
+        Condition[] all = conditions.values().toArray(Condition[]::new);
+        Predicate<ClientSession> matches = session -> {
+            for (Condition condition : all) {
+                if (!condition.matches(session, nowMs)) {
+                    return false;
+                }
+            }
+            return session.standaloneServer() == caller.standaloneServer() && !(skipsCaller && session == caller)
+                    && !excludedIds.contains(session.id());
+        };
+        return ids.isEmpty() ? caller.registry().matching(matches)
+                : ids.stream().sorted().map(caller.registry()::find).filter(Objects::nonNull).filter(matches).toList();
     }
 }

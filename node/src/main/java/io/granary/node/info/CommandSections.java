@@ -6,10 +6,10 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoWriter.Part;
 import io.granary.node.metrics.LatencyHistogram;
 import io.granary.node.metrics.Statistics;
+import io.granary.node.system.FixedPoint;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Supplier;
 
 /** {@code # Commandstats}, {@code # Errorstats} and {@code # Latencystats}: how often and how fast each command was. */
@@ -65,8 +65,7 @@ public final class CommandSections {
             if (calls != 0 || rejected != 0) {
                 long micros = statistics.nanos(index) / 1000;
                 out.parts("cmdstat_" + command.fullName(), Part.of("calls", calls), Part.of("usec", micros),
-                        Part.of("usec_per_call", String.format(
-                                Locale.ROOT, "%.2f", calls == 0 ? 0 : statistics.nanos(index) / 1000.0 / calls)),
+                        Part.of("usec_per_call", FixedPoint.of(calls == 0 ? 0 : statistics.nanos(index) / 1000.0 / calls, 2)),
                         Part.of("rejected_calls", rejected), Part.of("failed_calls", statistics.failed(index)));
             }
         }
@@ -82,7 +81,7 @@ public final class CommandSections {
             if (histogram.count() > 0) {
                 out.parts("latency_percentiles_usec_" + command.fullName(), wanted.stream().map(percentile -> Part.of(
                         "p" + Percentiles.text(percentile),
-                        String.format(Locale.ROOT, "%.3f", histogram.microsAt(percentile)))).toArray(Part[]::new));
+                        FixedPoint.of(histogram.microsAt(percentile), 3))).toArray(Part[]::new));
             }
         }
     }

@@ -1,7 +1,7 @@
 package io.granary.node.info;
 
+import io.granary.node.system.FixedPoint;
 import io.granary.node.system.HumanBytes;
-import java.util.Locale;
 
 /** Takes the fields of INFO, section by section: as text for clients, or one by one for metrics. */
 public interface InfoWriter {
@@ -46,7 +46,7 @@ public interface InfoWriter {
 
     /** A number with so many digits behind the point. */
     default InfoWriter decimal(String name, double value, int digits) {
-        return field(name, String.format(Locale.ROOT, "%." + digits + "f", value));
+        return field(name, FixedPoint.of(value, digits));
     }
 
     /** Writes a size in bytes, and a second field with the size in a readable unit. */

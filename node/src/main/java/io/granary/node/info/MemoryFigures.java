@@ -9,7 +9,6 @@ import io.granary.node.system.Machine;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.TableFigures;
 import io.granary.slots.memory.NativeMemory;
-import java.lang.management.ManagementFactory;
 
 /** The memory of a node, measured on request. */
 public final class MemoryFigures {
@@ -22,6 +21,8 @@ public final class MemoryFigures {
     private final Rates rates;
     private final ActiveDefrag defrag;
     private final long startup;
+    private final Sampled<Long> resident = new Sampled<>(Machine::residentBytes, 2);
+    private final Sampled<Long> system = new Sampled<>(Machine::memoryBytes, 1000);
 
     public MemoryFigures(
             Keyspace keyspace, NativeMemory memory, ClientRegistry registry, ReplicationLog history,
@@ -105,10 +106,10 @@ public final class MemoryFigures {
         long backlog = Math.min(log, backlogBytes.value());
         long replicas = log - backlog + registry.sums().replicaBufferBytes();
         long used = data + clients + backlog + replicas;
-        long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        long heap = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
         return new Snapshot(
                 used, rates.peakMemory(used), startup, data, keyspace.flushed().bytes(), keyspace.snapshotBytes(), tables(),
-                memory.pageBytes(), memory.retainedBytes(), clients, log, backlog, replicas, Machine.residentBytes(), heap,
-                Machine.memoryBytes(), defrag.effort());
+                memory.pageBytes(), memory.retainedBytes(), clients, log, backlog, replicas, resident.value(), heap,
+                system.value(), defrag.effort());
     }
 }

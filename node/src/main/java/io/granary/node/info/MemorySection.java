@@ -5,6 +5,7 @@ import io.granary.node.condition.GroupGuard;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.LongSetting;
 import io.granary.node.scripting.ScriptFigures;
+import io.granary.node.system.FixedPoint;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.KeyspaceStats;
 
@@ -105,6 +106,6 @@ public final class MemorySection implements InfoSection {
     }
 
     private static String percent(long part, long whole) {
-        return String.format(java.util.Locale.ROOT, "%.2f%%", 100.0 * part / Math.max(1, whole));
+        return FixedPoint.of(100.0 * part / Math.max(1, whole), 2) + "%";
     }
 }

@@ -84,7 +84,11 @@ public final class LatencyHistogram {
 
     /** How many durations were counted. */
     public long count() {
-        return Arrays.stream(counts).sum();
+        long sum = 0;
+        for (long count : counts) {
+            sum += count;
+        }
+        return sum;
     }
 
     /** The duration in microseconds that the given percentage of all durations does not exceed; 0 if there are none. */

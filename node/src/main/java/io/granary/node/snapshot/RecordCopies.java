@@ -170,8 +170,8 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
         memory.set(INT, at + 16, store.accessClock(record) | store.kind(record) << CLOCK_BITS);
         memory.set(INT, at + 20, notes.isBlessed(record) ? ~database : database);
         memory.set(LONG, at + 24, notes.limitNumber(record));
-        // the value follows its key in memory
-        MemorySegment.copy(memory, store.keyOffset(record), memory, at + HEAD_BYTES, (long) keyLength + valueLength);
+        MemorySegment.copy(memory, store.keyOffset(record), memory, at + HEAD_BYTES, keyLength);
+        MemorySegment.copy(memory, store.valueOffset(record), memory, at + HEAD_BYTES + keyLength, valueLength);
     }
 
     private void count(long added) {

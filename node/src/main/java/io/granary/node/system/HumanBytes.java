@@ -1,6 +1,5 @@
 package io.granary.node.system;
 
-import java.util.Locale;
 
 /** Bytes as Redis writes them for people, {@code 1.50M}. Source: bytesToHuman in util.c. */
 public final class HumanBytes {
@@ -19,6 +18,6 @@ public final class HumanBytes {
             value /= 1024;
             unit++;
         }
-        return String.format(Locale.ROOT, "%.2f%s", value, UNITS[unit]);
+        return FixedPoint.of(value, 2) + UNITS[unit];
     }
 }

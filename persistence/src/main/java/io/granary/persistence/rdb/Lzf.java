@@ -213,12 +213,8 @@ public final class Lzf {
 
     /** Copies bytes from {@code distance} bytes before the target. The source may include bytes that this copy has written. */
     private static void repeat(MemorySegment target, long to, int distance, int count) {
-        if (distance >= count) {
-            MemorySegment.copy(target, to - distance, target, to, count);
-            return;
-        }
-        for (int i = 0; i < count; i++) {
-            target.set(BYTE, to + i, target.get(BYTE, to + i - distance));
+        for (int done = 0; done < count; done += done + distance) {
+            MemorySegment.copy(target, to - distance, target, to + done, Math.min(done + distance, count - done));
         }
     }
 }

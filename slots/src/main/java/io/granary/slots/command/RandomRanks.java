@@ -13,7 +13,15 @@ public final class RandomRanks {
     /** The most ranks that a command chooses at once; they take 4 MB. */
     public static final int DRAWN_MAX = 1 << 19;
 
+    /** To find an element of a tree by its rank costs about as much as so many steps from one element to the next. */
+    private static final int STEPS_OF_A_SEARCH = 16;
+
     private RandomRanks() {}
+
+    /** Whether a search for each chosen rank costs less than one walk over a large collection. */
+    public static boolean areFew(long size, long count) {
+        return count < size / STEPS_OF_A_SEARCH;
+    }
 
     /**
      * Passes different ranks to a receiver, in ascending order. Above {@link #DRAWN_MAX}, each rank is decided on when it is its turn, so

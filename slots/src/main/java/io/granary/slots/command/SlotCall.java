@@ -203,8 +203,24 @@ public class SlotCall extends KeyLookup {
      * @param from a store of this call's slot, or the workbench
      */
     public final long move(SlotStore from, long source, SlotStore keys, int keyArg, long expiryMs) {
-        return take(from, source, keys, keyArg, expiryMs, false);
+        return take(from, source, keys, keyArg, expiryMs, Transfer.MOVE);
     }
+
+    /** As {@link #move}, for a key of this call's store, which is removed. A long string is not copied either. */
+    public final long rename(int sourceArg, long source, SlotStore keys, int keyArg) {
+        SlotStore from = store();
+        from.keepWithoutValue(source);
+        if (keys.canAdopt(from, source, request().length(keyArg))) {
+            long empty = take(from, source, keys, keyArg, from.expiry(source), Transfer.NO_BYTES);
+            return keys.adopt(empty, hash(keyArg), from, source, hash(sourceArg));
+        }
+        long record = move(from, source, keys, keyArg, from.expiry(source));
+        from.remove(source, hash(sourceArg));
+        return record;
+    }
+
+    /** How a key gets the value of another record. */
+    private enum Transfer { MOVE, COPY_OF_TREE, NO_BYTES }
 
     /**
      * Stores the result of a command, which lies in the workbench, under a key. Any old value of the key is replaced. If the result is
@@ -226,24 +242,27 @@ public class SlotCall extends KeyLookup {
 
     /** As {@link #move}, but the record keeps its value. */
     public final long copy(SlotStore from, long source, SlotStore keys, int keyArg, long expiryMs) {
-        return take(from, source, keys, keyArg, expiryMs, from.isLarge(source));
+        return take(from, source, keys, keyArg, expiryMs, from.isLarge(source) ? Transfer.COPY_OF_TREE : Transfer.MOVE);
     }
 
     /**
      * Stores the value of a record under a key, together with its limit and its protection from eviction. The result of a command in the
      * workbench has neither, and the key keeps its own. If there is no memory, nothing changes.
      */
-    private long take(SlotStore from, long source, SlotStore keys, int keyArg, long expiryMs, boolean copiesTree) {
+    private long take(SlotStore from, long source, SlotStore keys, int keyArg, long expiryMs, Transfer transfer) {
         boolean ofKey = workbench == null || from != workbench();
         if (ofKey) {
             keys.notes().reserve(hash(keyArg), from, source);
         }
         long record;
         try {
-            record = copiesTree
-                    ? attach(keys, keyArg, trees().copy(from.head(source), keys), from.kind(source), expiryMs)
-                    : keys.move(from, source, request().bytes(), request().offset(keyArg), request().length(keyArg), hash(keyArg),
-                            expiryMs);
+            int offset = request().offset(keyArg);
+            int length = request().length(keyArg);
+            record = switch (transfer) {
+                case MOVE -> keys.move(from, source, request().bytes(), offset, length, hash(keyArg), expiryMs);
+                case COPY_OF_TREE -> attach(keys, keyArg, trees().copy(from.head(source), keys), from.kind(source), expiryMs);
+                case NO_BYTES -> keys.put(request().bytes(), offset, length, hash(keyArg), request().bytes(), 0, 0, from.kind(source), expiryMs);
+            };
         } catch (MemoryExhaustedException full) {
             if (ofKey) {
                 keys.notes().release(hash(keyArg));

@@ -87,7 +87,8 @@ public final class HashRandomCommands {
                 sample.replyNext(i);
             }
         } else {
-            RandomRanks.forEach(call.random(), live, replied, sample::replyNext);
+            boolean searches = hash.isLarge() && live == hash.size() && RandomRanks.areFew(live, replied);
+            RandomRanks.forEach(call.random(), live, replied, searches ? sample::replyAt : sample::replyNext);
         }
     }
 
@@ -129,6 +130,11 @@ public final class HashRandomCommands {
             do {
                 hash.at(call.random().nextLong(hash.size()), field);
             } while (call.isPast(hash.expiryMs()));
+            reply(field, hash.value());
+        }
+
+        void replyAt(long rank) {
+            hash.at(rank, field);
             reply(field, hash.value());
         }
 

@@ -11,6 +11,9 @@ import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 
 /**
  * The string of a HyperLogLog: 16 bytes of header, then 16384 registers.
@@ -53,6 +56,10 @@ final class HyperLogLog {
     private static final int MERGED_RUNS = 5;
     private static final int BYTE_MASK = 0xFF;
     private static final int REGISTER_MASK = 0x3F;
+
+    /** Eight registers of an array as one number, the first one in the lowest byte. */
+    private static final VarHandle EIGHT = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final long HIGH_BITS = 0x8080808080808080L;
 
     private final MemorySegment bytes;
     private final long offset;
@@ -134,6 +141,9 @@ final class HyperLogLog {
     }
 
     long cardinality() {
+        if (isDense()) {
+            return Registers.cardinality(registers());
+        }
         int[] histogram = new int[Registers.VALUES];
         visit((_, count, value) -> histogram[value] += count);
         return Registers.cardinality(histogram);
@@ -170,8 +180,20 @@ final class HyperLogLog {
         }
     }
 
+    byte[] registers() {
+        byte[] registers = new byte[Registers.COUNT];
+        mergeInto(registers);
+        return registers;
+    }
+
     /** Raises each register of {@code largest} to the value of the register here, if that is larger. */
     void mergeInto(byte[] largest) {
+        if (isDense()) {
+            for (int first = 0; first < Registers.COUNT; first += Long.BYTES) {
+                EIGHT.set(largest, first, larger((long) EIGHT.get(largest, first), eightFrom(first)));
+            }
+            return;
+        }
         visit((first, count, value) -> {
             for (int i = first; value > 0 && i < first + count; i++) {
                 largest[i] = (byte) Math.max(largest[i], value);
@@ -180,6 +202,35 @@ final class HyperLogLog {
     }
 
     // ---- the dense form ----
+
+    /** The larger one of each pair of bytes, which are below 128. */
+    private static long larger(long one, long other) {
+        long atLeast = ((one | HIGH_BITS) - other) & HIGH_BITS;
+        return other ^ ((one ^ other) & (atLeast - (atLeast >>> 7)));
+    }
+
+    /** Spreads the six bytes of eight registers. It reads the two bytes before them, because the string may end after them. */
+    private long eightFrom(int first) {
+        long bits = getLong(bytes, offset + HEADER_BYTES - 2 + (first >>> 3) * 6L) >>> 16;
+        bits = (bits & 0xFFFFFFL) | (bits >>> 24 << 32);
+        bits = (bits & 0x00000FFF00000FFFL) | ((bits & 0x00FFF00000FFF000L) << 4);
+        return (bits & 0x003F003F003F003FL) | ((bits & 0x0FC00FC00FC00FC0L) << 2);
+    }
+
+    /** Replaces all registers, in the dense form. */
+    void setDense(byte[] registers) {
+        at(FORM, DENSE);
+        length = DENSE_BYTES;
+        for (int first = 0; first < Registers.COUNT; first += Long.BYTES) {
+            long bits = (long) EIGHT.get(registers, first);
+            bits = (bits & 0x003F003F003F003FL) | ((bits & 0x3F003F003F003F00L) >>> 2);
+            bits = (bits & 0x00000FFF00000FFFL) | ((bits & 0x0FFF00000FFF0000L) >>> 4);
+            bits = (bits & 0xFFFFFFL) | (bits >>> 32 << 24);
+            long at = offset + HEADER_BYTES + (first >>> 3) * 6L;
+            setInt(bytes, at, (int) bits);
+            setInt(bytes, at + 2, (int) (bits >>> 16));
+        }
+    }
 
     private int dense(int register) {
         int bit = register * 6;
@@ -202,18 +253,8 @@ final class HyperLogLog {
 
     /** Converts the sparse form to the dense form. */
     void makeDense() {
-        if (isDense()) {
-            return;
-        }
-        byte[] registers = new byte[Registers.COUNT];
-        mergeInto(registers);
-        at(FORM, DENSE);
-        length = DENSE_BYTES;
-        bytes.asSlice(offset + HEADER_BYTES, DENSE_BYTES - HEADER_BYTES).fill((byte) 0);
-        for (int register = 0; register < Registers.COUNT; register++) {
-            if (registers[register] > 0) {
-                dense(register, registers[register]);
-            }
+        if (!isDense()) {
+            setDense(registers());
         }
     }
 

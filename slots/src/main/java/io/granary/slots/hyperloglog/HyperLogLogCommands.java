@@ -125,14 +125,7 @@ public final class HyperLogLogCommands {
         byte[] registers = new byte[Registers.COUNT];
         boolean dense = merge(call, registers);
         StoredHyperLogLog target = new StoredHyperLogLog(call, 1);
-        if (dense) {
-            target.makeDense();
-        }
-        for (int register = 0; register < registers.length; register++) {
-            if (registers[register] > 0) {
-                target.raise(register, registers[register]);
-            }
-        }
+        target.raiseAll(registers, dense);
         target.store();
         call.changed(1, "pfadd");
         call.reply().ok();

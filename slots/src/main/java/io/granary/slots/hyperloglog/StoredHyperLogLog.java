@@ -83,6 +83,20 @@ final class StoredHyperLogLog {
         return log.get(register) < value && writable().raise(register, value, sparseBytesMax);
     }
 
+    /** Raises all registers to values that are at least as large. */
+    void raiseAll(byte[] registers, boolean dense) {
+        if (dense) {
+            writable().setDense(registers);
+            return;
+        }
+        byte[] before = log.registers();
+        for (int register = 0; register < registers.length; register++) {
+            if (registers[register] > before[register]) {
+                writable().raise(register, registers[register], sparseBytesMax);
+            }
+        }
+    }
+
     /** As {@link HyperLogLog#makeDense}; returns whether it was sparse. */
     boolean makeDense() {
         boolean sparse = !log.isDense();

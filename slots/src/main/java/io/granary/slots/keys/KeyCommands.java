@@ -151,9 +151,8 @@ public final class KeyCommands {
         }
         SlotStore keys = call.store();
         int formerType = call.formerType(keys, target);
-        long renamed = call.move(keys, source, keys, 2, keys.expiry(source));
+        long renamed = call.rename(1, source, keys, 2);
         announce(keys, target, renamed);
-        keys.remove(source, call.hash(1));
         call.alsoChanged(keys, 1, "rename_from");
         call.changed(2, "rename_to");
         call.replaced(keys, formerType, renamed);
@@ -240,7 +239,7 @@ public final class KeyCommands {
         }
         SlotStore keys = call.store();
         int formerType = call.formerType(target, previous);
-        long moved = call.move(keys, source, target, 1, keys.expiry(source));
+        long moved = call.rename(1, source, target, 1);
         if (replace && call.recording()) {
             // replicas and files of Redis 7.4 do not know REPLACE
             if (replaces) {
@@ -248,7 +247,6 @@ public final class KeyCommands {
             }
             call.rewrite(3).arg("MOVE").arg(call.request(), 1).arg(call.request(), 2);
         }
-        keys.remove(source, call.hash(1));
         call.alsoChanged(keys, 1, "move_from");
         call.changed(target, 1, "move_to");
         call.replaced(target, formerType, moved);

@@ -126,10 +126,10 @@ final class SortQuery implements AutoCloseable {
 
     void run() {
         gather();
-        sort();
         long size = elements.count();
-        long first = Math.clamp(offset, 0, size);
-        long end = limit < 0 ? size : Math.min(size, first + Math.min(limit, size));
+        long first = keepsOrder ? 0 : first(size);
+        long end = keepsOrder ? size : end(size);
+        sort(end);
         if (storeArg > 0) {
             store(first, end);
             return;
@@ -144,7 +144,15 @@ final class SortQuery implements AutoCloseable {
         });
     }
 
-    // -- the elements in their order
+    private long first(long size) {
+        return Math.clamp(offset, 0, size);
+    }
+
+    private long end(long size) {
+        return limit < 0 ? size : Math.min(size, first(size) + Math.min(limit, size));
+    }
+
+    // -- the elements in their order; if they keep it, only those within LIMIT are gathered
 
     private void gather() {
         long record = call.lookupRead(1);
@@ -160,9 +168,14 @@ final class SortQuery implements AutoCloseable {
     }
 
     private void gather(ListValue list) {
-        ListCursor cursor = list.from(keepsOrder && descending ? list.size() - 1 : 0, keepsOrder && descending);
-        while (cursor.next()) {
-            add(cursor.element());
+        long size = list.size();
+        long first = keepsOrder ? first(size) : 0;
+        long count = keepsOrder ? end(size) - first : size;
+        if (count > 0) {
+            ListCursor cursor = list.from(keepsOrder && descending ? size - 1 - first : first, keepsOrder && descending);
+            for (long i = 0; i < count && cursor.next(); i++) {
+                add(cursor.element());
+            }
         }
     }
 
@@ -195,7 +208,12 @@ final class SortQuery implements AutoCloseable {
             return;
         }
         set.callSkiplist();
-        SortedSetCursor cursor = keepsOrder && descending ? set.descending() : set.cursor();
+        long size = set.size();
+        long first = first(size);
+        if (keepsOrder && first == end(size)) {
+            return;
+        }
+        SortedSetCursor cursor = keepsOrder ? set.cursor(descending ? size - 1 - first : first, end(size) - first, descending) : set.cursor();
         while (cursor.next()) {
             add(cursor.member());
         }
@@ -225,12 +243,12 @@ final class SortQuery implements AutoCloseable {
         return number;
     }
 
-    private void sort() {
+    private void sort(long wanted) {
         elements.end();
         if (!keepsOrder && alphabetic) {
-            elements.sortByString(descending);
+            elements.sortByString(wanted, descending);
         } else if (!keepsOrder) {
-            elements.sortByNumber(descending);
+            elements.sortByNumber(wanted, descending);
         }
     }
 

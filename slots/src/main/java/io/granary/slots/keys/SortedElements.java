@@ -63,15 +63,15 @@ final class SortedElements implements AutoCloseable {
     }
 
     /** Sorts by weights that are numbers, and elements with the same weight by their bytes. */
-    void sortByNumber(boolean descending) {
-        sort(descending, (one, two) -> {
+    void sortByNumber(long wanted, boolean descending) {
+        sort(wanted, descending, (one, two) -> {
             int difference = Double.compare(number(one) + 0.0, number(two) + 0.0);
             return difference != 0 ? difference : compare(one, two);
         });
     }
 
-    void sortByString(boolean descending) {
-        sort(descending, (one, two) -> {
+    void sortByString(long wanted, boolean descending) {
+        sort(wanted, descending, (one, two) -> {
             long first = Listpack.next(bytes.segment(), one);
             long second = Listpack.next(bytes.segment(), two);
             int difference = Long.compare(Listpack.integer(bytes.segment(), first), Listpack.integer(bytes.segment(), second));
@@ -80,8 +80,9 @@ final class SortedElements implements AutoCloseable {
         });
     }
 
-    private void sort(boolean descending, NativeSort.Order order) {
-        NativeSort.sort(places, count(), descending ? (one, two) -> order.compare(two, one) : order);
+    /** Only the first {@code wanted} elements can be read afterwards. */
+    private void sort(long wanted, boolean descending, NativeSort.Order order) {
+        NativeSort.sortFirst(places, count(), wanted, descending ? (one, two) -> order.compare(two, one) : order);
     }
 
     private double number(long place) {

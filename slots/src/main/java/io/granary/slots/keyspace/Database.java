@@ -4,6 +4,8 @@ import io.granary.slots.tree.RemovedTrees;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One database: the stores of its slots, which are created on first use, and the numbers of their keys. */
@@ -29,6 +31,9 @@ final class Database {
      * thread that has got a store also sees the full arrays. Another thread may still see an empty one, and then finds no keys.
      */
     private SlotStore[] stores = {};
+
+    /** Null until the first store is made, for the same reason. */
+    private volatile @Nullable DatabaseTotals totals;
 
     /**
      * For each slot, the number of keys and the number of keys with an expiry. Written with the slot's lock held; any thread may
@@ -129,12 +134,18 @@ final class Database {
 
     private synchronized SlotStore[] fullStores() {
         if (stores.length == 0) {
+            totals = new DatabaseTotals();
             counts = new long[used * 2];
             expiringHashes = new int[used];
             persistedHashes = new int[used];
             stores = new SlotStore[used];
         }
         return stores;
+    }
+
+    /** The sums of a database that has a store. */
+    DatabaseTotals totals() {
+        return Objects.requireNonNull(totals);
     }
 
     /** An entry of {@link #counts}, from any thread. */
@@ -149,6 +160,7 @@ final class Database {
 
     void addToSize(int slot, int delta) {
         counts[slot - first << 1] += delta;
+        totals().keys.add(delta);
     }
 
     long internal(int slot) {
@@ -160,6 +172,7 @@ final class Database {
     void addToInternal(int slot, int delta) {
         int[] now = internal;
         (now.length == 0 ? fullInternal() : now)[slot - first] += delta;
+        totals().internal.add(delta);
     }
 
     private synchronized int[] fullInternal() {
@@ -175,6 +188,7 @@ final class Database {
 
     void addToExpiring(int slot, int delta) {
         counts[(slot - first << 1) + 1] += delta;
+        totals().expiring.add(delta);
         if (delta > 0 && expiring(slot) == delta) {
             VarHandle.fullFence();
             if (!keysExpire) {
@@ -220,6 +234,7 @@ final class Database {
         }
         if (fieldsExpire(after) != fieldsExpire(before)) {
             expiringHashes[slot - first] += fieldsExpire(after) - fieldsExpire(before);
+            totals().expiringHashes.add((long) fieldsExpire(after) - fieldsExpire(before));
             VarHandle.fullFence();
             if (!fieldsExpire) {
                 fieldsExpire = true;
@@ -237,6 +252,10 @@ final class Database {
 
     void clearCounts(int slot) {
         int at = slot - first;
+        totals().expiringHashes.add(-expiringHashes(slot));
+        totals().keys.add(-size(slot));
+        totals().expiring.add(-expiring(slot));
+        totals().internal.add(-internal(slot));
         expiringHashes[at] = 0;
         persistedHashes[at] = 0;
         counts[at << 1] = 0;
@@ -247,57 +266,33 @@ final class Database {
     }
 
     long size() {
-        return sum(0);
+        return totals == null ? 0 : totals().keys.sum();
     }
 
     long expiring() {
-        return sum(1);
-    }
-
-    private long sum(int from) {
-        long[] now = counts;
-        long sum = 0;
-        for (int i = from; i < now.length; i += 2) {
-            sum += now[i];
-        }
-        return sum;
+        return totals == null ? 0 : totals().expiring.sum();
     }
 
     long expiringHashes() {
-        return sum(expiringHashes);
+        return totals == null ? 0 : totals().expiringHashes.sum();
     }
 
     long internal() {
-        return sum(internal);
+        return totals == null ? 0 : totals().internal.sum();
+    }
+
+    long blessed() {
+        return totals == null ? 0 : totals().blessed.sum();
     }
 
     long persistedHashes() {
-        return sum(persistedHashes);
-    }
-
-    private static long sum(int[] counts) {
-        long sum = 0;
-        for (int count : counts) {
-            sum += count;
-        }
-        return sum;
+        return Arrays.stream(persistedHashes).asLongStream().sum();
     }
 
     /** The memory that the hash tables of this database use. */
     TableFigures tables() {
-        long bytes = 0;
-        long movingBytes = 0;
-        int moving = 0;
-        for (int slot = first; slot < end(); slot++) {
-            SlotStore store = storeIfPresent(slot);
-            if (store != null) {
-                bytes += store.table().bytes();
-                long old = store.table().movingBytes();
-                movingBytes += old;
-                moving += old > 0 ? 1 : 0;
-            }
-        }
-        return new TableFigures(bytes, movingBytes, moving);
+        DatabaseTotals sums = totals;
+        return sums == null ? TableFigures.NONE : new TableFigures(sums.tableBytes.sum(), sums.movingBytes.sum(), (int) sums.movingTables.sum());
     }
 
     /**

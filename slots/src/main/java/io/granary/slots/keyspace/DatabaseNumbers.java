@@ -54,7 +54,7 @@ public final class DatabaseNumbers {
     }
 
     /** The next database behind {@code database} that can have keys in a slot. If there is none, a number of at least {@link #count}. */
-    int nextAt(int slot, int database) {
+    public int nextAt(int slot, int database) {
         int next = database + 1;
         return isStandalone(next) && !StandaloneDatabases.isSlotOfServer(slot) ? StandaloneDatabases.END : next;
     }

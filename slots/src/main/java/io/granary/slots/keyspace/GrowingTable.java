@@ -256,7 +256,18 @@ abstract sealed class GrowingTable permits SlotTable {
         }
     }
 
+    /** Takes the table out of the sums of its database before its size changes (-1), or adds it again (1). */
+    private void count(int sign) {
+        DatabaseTotals totals = database.totals();
+        totals.tableBytes.add(sign * bytes());
+        if (move != null) {
+            totals.movingBytes.add(sign * movingBytes());
+            totals.movingTables.add(sign);
+        }
+    }
+
     private void freeTables() {
+        count(-1);
         if (base != EMPTY_BASE) {
             heap.free(base);
             base = EMPTY_BASE;
@@ -275,14 +286,16 @@ abstract sealed class GrowingTable permits SlotTable {
         long oldBase = base;
         int oldBuckets = buckets;
         boolean urgent = crowded;
+        count(-1);
         base = newBase;
         buckets = newBuckets;
         crowded = false;
         removalsToLook = 0;
-        if (oldBase == EMPTY_BASE) {
+        move = oldBase == EMPTY_BASE ? null : new TableMove(oldBase, oldBuckets, urgent);
+        count(1);
+        if (move == null) {
             return;
         }
-        move = new TableMove(oldBase, oldBuckets, urgent);
         if (size() <= AT_ONCE && oldBuckets <= AT_ONCE) {
             finishMove();
         } else {
@@ -377,7 +390,9 @@ abstract sealed class GrowingTable permits SlotTable {
      */
     private void releaseMoved(TableMove moving) {
         if (moving.next == moving.buckets) {
+            count(-1);
             move = null;
+            count(1);
             heap.free(moving.base);
         } else if (moving.next - moving.released >= 2 * RELEASE_BUCKETS) {
             int from = moving.released == 0 ? RELEASE_BUCKETS : moving.released;
@@ -436,6 +451,7 @@ abstract sealed class GrowingTable permits SlotTable {
         TableMove old = move;
         DetachedTable detached = new DetachedTable(
                 heap, database, slot, trees, base, buckets, old == null ? 0 : old.base, old == null ? 0 : old.buckets);
+        count(-1);
         base = EMPTY_BASE;
         buckets = 1;
         move = null;

@@ -37,6 +37,7 @@ public final class Keyspace implements AutoCloseable {
     private static final int NO_COPY = -2;
     private static final int HEAPS_MAX = 16;
     private static final int STEPS_OF_A_MOVE = 64;
+    private static final int RANDOM_TRIES = 16;
     private final NativeMemory memory;
     private final KeyHash keyHash;
     /** Which keys are a copy: see {@link #copyTo}; {@link #NO_COPY} for none. */
@@ -60,6 +61,9 @@ public final class Keyspace implements AutoCloseable {
 
     /** The number of snapshots that have begun. Only the thread that begins a snapshot changes it. */
     private long snapshots;
+
+    /** Those of the latest {@link #random} in a database with many slots. */
+    private volatile @Nullable SlotWeights weights;
 
     /**
      * @param memory the memory for all data; the keyspace closes it
@@ -176,10 +180,7 @@ public final class Keyspace implements AutoCloseable {
     public long blessedKeys() {
         long sum = 0;
         for (Database database : databases) {
-            for (int slot = 0; (slot = database.nextOccupied(slot, false)) < database.slots(); slot++) {
-                SlotStore store = database.storeIfPresent(slot);
-                sum += store == null ? 0 : store.notes().blessedKeys();
-            }
+            sum += database.blessed();
         }
         return sum;
     }
@@ -593,26 +594,49 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Shows a random record to the visitor, with the lock of its slot held. Each record has the same probability. Returns false
-     * if the database is empty.
+     * Shows a random record to the visitor, with the lock of its slot held. Each record has about the same probability. Returns
+     * false if the database is empty.
      */
     public boolean random(int database, RandomGenerator random, StoreVisitor visitor) {
-        StoreSampler sampler = new StoreSampler(false);
-        while (sampler.refresh(slot -> hides(database, slot), databases[database])) {
-            SlotStore store = sampler.pick(random);
-            StripeLock lock = lock(store.slot());
-            lock.lock();
-            try {
-                long record = store.database() == database ? store.table().random(random) : SlotStore.NONE;
-                if (record != SlotStore.NONE) {
-                    visitor.visit(store, record);
-                    return true;
-                }
-            } finally {
-                lock.unlock();
+        if (!numbers.areDistributed(database)) {
+            return randomOfSlot(database, numbers.homeSlot(database), random, visitor);
+        }
+        int tries = 0;
+        for (Database keys = databases[database]; keys.size() > 0; keys = databases[database]) {
+            // Most keys may be hidden.
+            SlotWeights slots = tries++ < RANDOM_TRIES ? weights(keys) : new SlotWeights(keys, this::hides);
+            if (slots.isEmpty()) {
+                return false;
+            }
+            if (randomOfSlot(database, slots.pick(random), random, visitor)) {
+                return true;
             }
         }
         return false;
+    }
+
+    SlotWeights weights(Database database) {
+        SlotWeights known = weights;
+        if (known == null || !known.serve(database)) {
+            known = new SlotWeights(database, _ -> false);
+            weights = known;
+        }
+        return known;
+    }
+
+    private boolean randomOfSlot(int database, int slot, RandomGenerator random, StoreVisitor visitor) {
+        StripeLock lock = lock(slot);
+        lock.lock();
+        try {
+            SlotStore store = storeIfPresent(database, slot);
+            if (store == null || store.size() == 0 || hides(database, slot)) {
+                return false;
+            }
+            visitor.visit(store, store.table().random(random));
+            return true;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Frees the memory of all data. No thread may use the keyspace any more. */

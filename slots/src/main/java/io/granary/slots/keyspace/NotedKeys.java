@@ -13,6 +13,7 @@ public final class NotedKeys {
     private final SlotStore store;
     private @Nullable KeyNotes blessed;
     private @Nullable KeyNotes limits;
+    private int countedBlessed;
 
     NotedKeys(SlotStore store) {
         this.store = store;
@@ -30,13 +31,15 @@ public final class NotedKeys {
         }
         store.keepWithoutValue(record);
         blessed().set(store.hash(record), on ? 1 : KeyNotes.NONE);
+        countBlessed();
         return true;
     }
 
-    /** The number of keys that no policy evicts. May be read without the lock. */
-    int blessedKeys() {
-        KeyNotes keys = blessed;
-        return keys == null ? 0 : keys.size();
+    /** Updates the sum of the database. */
+    private void countBlessed() {
+        int now = blessed == null ? 0 : blessed.size();
+        store.database.totals().blessed.add((long) now - countedBlessed);
+        countedBlessed = now;
     }
 
     /** Whether any collection has a limit. May be read without the lock. */
@@ -112,6 +115,7 @@ public final class NotedKeys {
     public void release(long hash) {
         if (blessed != null) {
             blessed.release(hash);
+            countBlessed();
         }
         if (limits != null) {
             limits.release(hash);
@@ -136,6 +140,7 @@ public final class NotedKeys {
     void forget(long hash) {
         if (blessed != null) {
             blessed.set(hash, KeyNotes.NONE);
+            countBlessed();
         }
         if (limits != null) {
             limits.set(hash, KeyNotes.NONE);
@@ -159,6 +164,7 @@ public final class NotedKeys {
         detached.limits = limits;
         blessed = null;
         limits = null;
+        countBlessed();
         return detached;
     }
 
@@ -166,6 +172,7 @@ public final class NotedKeys {
     void clear() {
         if (blessed != null) {
             blessed.clear();
+            countBlessed();
         }
         if (limits != null) {
             limits.clear();

@@ -27,6 +27,8 @@ import java.lang.foreign.MemorySegment;
  * -1 if no expiry is set. The value of a string is its bytes. The value of any other type is a packed block or a reference to a
  * tree.
  *
+ * <p>Before a long value, the key has spare room ({@link #keyRoom}). So RENAME replaces the key, and does not copy the value.
+ *
  * <p>The lowest flag means that the record has room for an expiry, and the next one that it is wide. Three flags are the record's
  * mark, which tells snapshots whether they have seen the record ({@link SnapshotWalk}). The sixth flag means that the value is a
  * reference to the head of a tree ({@link StoredRecords#head}). The group is a number from {@link MemoryGroups}.
@@ -37,6 +39,8 @@ final class RecordLayout {
 
     private static final int MAX_NARROW_KEY = 0xFF;
     private static final int MAX_NARROW_VALUE = 0xFFF;
+    private static final int LONG_VALUE = 32 * 1024;
+    private static final int KEY_ROOM = 256;
 
     private static final int CLOCK_SHIFT = 8;
     private static final int CLOCK_MASK = 0xFFFFFF;
@@ -140,7 +144,17 @@ final class RecordLayout {
     }
 
     static long valueOffset(MemorySegment memory, long record, long header) {
-        return keyOffset(record, header) + keyLength(memory, record, header);
+        int keyLength = keyLength(memory, record, header);
+        return keyOffset(record, header) + (isWide(header) ? keyRoom(keyLength, valueLength(memory, record, header)) : keyLength);
+    }
+
+    static boolean isLong(long valueLength) {
+        return valueLength >= LONG_VALUE;
+    }
+
+    /** The bytes from the beginning of the key to that of the value. */
+    static int keyRoom(int keyLength, long valueLength) {
+        return isLong(valueLength) ? Math.max(keyLength, KEY_ROOM) : keyLength;
     }
 
     /** The expiry as unix time in milliseconds, or {@link #NO_EXPIRY}. */

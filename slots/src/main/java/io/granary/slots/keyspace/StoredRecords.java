@@ -222,8 +222,8 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
         treeGroup(head, RecordLayout.group(header(record)));
     }
 
-    /** Removes the reference from a record to its tree, because the tree now belongs to another record. */
-    final void forget(long record) {
+    /** Removes the reference from a record to its tree, because the tree now belongs to another record or is freed. */
+    public final void forget(long record) {
         RecordLayout.packed(memory, record);
     }
 

@@ -110,10 +110,11 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         boolean expires = expiryMs != RecordLayout.NO_EXPIRY;
         long head = RecordLayout.headBytes(wide, expires);
         int group = database.groups.of(database.index, key, keyOffset, keyLength);
-        long record = heap.allocate(head + keyLength + valueLength);
+        int room = RecordLayout.keyRoom(keyLength, valueLength);
+        long record = heap.allocate(head + room + valueLength);
         RecordLayout.writeHead(memory, record, marks.ofNew(), group, kind, 0, keyLength, valueLength, expires, expiryMs);
         Segments.copy(key, keyOffset, memory, record + head, keyLength);
-        Segments.copy(value, valueOffset, memory, record + head + keyLength, valueLength);
+        Segments.copy(value, valueOffset, memory, record + head + room, valueLength);
         table.add(record, hash, expires);
         addBytes(heap.capacity(record));
         database.groups.added(slot, group, heap.capacity(record), expires);
@@ -270,6 +271,30 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         return record;
     }
 
+    /** Whether a record of this slot is a long string that {@link #adopt} can give to a key of this length. */
+    public boolean canAdopt(SlotStore from, long source, int keyLength) {
+        long length = from.valueLength(source);
+        return from.isString(source) && RecordLayout.isLong(length) && from.isInSnapshot() == isInSnapshot()
+                && RecordLayout.keyRoom(keyLength, length) == RecordLayout.keyRoom(from.keyLength(source), length);
+    }
+
+    /**
+     * Removes the key of a long string, and gives its cell to a record with an empty string of the same kind. Returns that record. The caller
+     * has called {@link #keepWithoutValue} for both, so this needs no memory. A snapshot that still reads the string has a copy of the old key.
+     */
+    public long adopt(long record, long hash, SlotStore from, long source, long sourceHash) {
+        long header = header(record);
+        from.unlink(from.table.place(source, sourceHash), source, sourceHash);
+        RecordLayout.writeHead(memory, source, RecordLayout.mark(header), RecordLayout.group(header), RecordLayout.kind(header),
+                RecordLayout.clock(header), keyLength(record), valueLength(source), true, expiry(record));
+        Segments.copy(memory, keyOffset(record), memory, keyOffset(source), keyLength(record));
+        table.repoint(table.place(record, hash), source);
+        addBytes(heap.capacity(source) - heap.capacity(record), RecordLayout.group(header));
+        heap.free(record);
+        from.table.settleAfterRemoval();
+        return source;
+    }
+
     /**
      * Changes the length of a value. The value keeps its beginning, and new bytes are zeros. The record may move. A value that
      * grows again and again gets spare room, so that n bytes appended one by one are not copied n times. The caller must
@@ -333,18 +358,26 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         int keyLength = RecordLayout.keyLength(memory, record, header);
         boolean expires = expiryMs != RecordLayout.NO_EXPIRY;
         long head = RecordLayout.headBytes(RecordLayout.isWide(keyLength, newValueLength), expires);
-        long bytes = head + keyLength + newValueLength;
+        int room = RecordLayout.keyRoom(keyLength, newValueLength);
+        long key = RecordLayout.keyOffset(record, header);
+        long value = RecordLayout.valueOffset(memory, record, header);
+        long bytes = head + room + newValueLength;
         boolean expired = RecordLayout.expiry(memory, record, header) != RecordLayout.NO_EXPIRY;
         long capacity = heap.capacity(record);
         long target = bytes > capacity ? heap.allocate(growing ? bytes + slack(bytes, capacity) : bytes)
                 : growing || heap.rounded(bytes) * 4 >= capacity * 3 ? record : smallerCell(record, bytes);
         if (target == record) {
             noteExpiry(record, hash, expired, expires);
-            if (head != RecordLayout.headBytes(header)) {
-                Segments.copy(memory, RecordLayout.keyOffset(record, header), memory, record + head, keyLength + kept);
+            if (record + head + room > value) {
+                Segments.copy(memory, value, memory, record + head + room, kept);
+                Segments.copy(memory, key, memory, record + head, keyLength);
+            } else if (record + head + room < value) {
+                Segments.copy(memory, key, memory, record + head, keyLength);
+                Segments.copy(memory, value, memory, record + head + room, kept);
             }
         } else {
-            Segments.copy(memory, RecordLayout.keyOffset(record, header), memory, target + head, keyLength + kept);
+            Segments.copy(memory, key, memory, target + head, keyLength);
+            Segments.copy(memory, value, memory, target + head + room, kept);
             noteExpiry(record, hash, expired, expires);
             table.repoint(table.place(record, hash), target);
             addBytes(heap.capacity(target) - capacity, RecordLayout.group(header));
@@ -391,6 +424,12 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
 
     final void removeAt(long place, long record, long hash) {
         keepWithoutValue(record);
+        unlink(place, record, hash);
+        heap.free(record);
+    }
+
+    /** Removes a record, but does not free its cell. */
+    final void unlink(long place, long record, long hash) {
         boolean expires = expiry(record) != RecordLayout.NO_EXPIRY;
         if (expires) {
             database.addToExpiring(slot, -1);
@@ -407,7 +446,6 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         }
         addBytes(-heap.capacity(record));
         database.groups.removed(slot, RecordLayout.group(header(record)), heap.capacity(record), expires);
-        heap.free(record);
         if (size() == 0) {
             forgetFieldDeadlines();
         }

@@ -43,6 +43,26 @@ public final class NativeSort {
         }
     }
 
+    /**
+     * As {@link #sort}, but only the first {@code wanted} numbers are right afterwards. If they are few, most others need one comparison: with
+     * the last one that is wanted so far.
+     */
+    public static void sortFirst(MemorySegment numbers, long count, long wanted, Order order) {
+        long room = Math.min(count, 2 * wanted + SHORT_RUN);
+        sort(numbers, room, order);
+        for (long next = room; next < count && wanted > 0; ) {
+            long last = numbers.getAtIndex(NUMBER, wanted - 1);
+            long kept = wanted;
+            for (; next < count && kept < room; next++) {
+                long number = numbers.getAtIndex(NUMBER, next);
+                if (order.compare(number, last) < 0) {
+                    numbers.setAtIndex(NUMBER, kept++, number);
+                }
+            }
+            sort(numbers, kept, order);
+        }
+    }
+
     private long get(long index) {
         return numbers.getAtIndex(NUMBER, index);
     }

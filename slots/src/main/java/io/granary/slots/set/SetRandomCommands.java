@@ -211,6 +211,14 @@ public final class SetRandomCommands {
 
     private static void replyDistinct(SlotCall call, SetValue set, long count) {
         call.reply().array(count);
+        if (set.isLarge() && RandomRanks.areFew(set.size(), count) && set.visibleSize() == set.size()) {
+            PackedElement member = new PackedElement();
+            RandomRanks.forEach(call.random(), set.size(), count, rank -> {
+                set.at(rank, member);
+                SetCommands.reply(call, member);
+            });
+            return;
+        }
         SetCursor cursor = new SetCursor(set);
         long[] next = {0};
         RandomRanks.forEach(call.random(), set.visibleSize(), count, rank -> {

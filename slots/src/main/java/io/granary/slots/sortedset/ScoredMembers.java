@@ -259,11 +259,6 @@ public abstract class ScoredMembers implements ExpiringMembers {
         return cursor(0, size(), false);
     }
 
-    /** As {@link #cursor()}, from the highest score down. */
-    public final SortedSetCursor descending() {
-        return cursor(size() - 1, size(), true);
-    }
-
     /** As {@link #cursor()}, for the members with a score of at least {@code min} and less than {@code behind}. */
     public final SortedSetCursor betweenScores(double min, double behind) {
         long first = countBelow(min, false);
@@ -271,7 +266,7 @@ public abstract class ScoredMembers implements ExpiringMembers {
     }
 
     /** As {@link #cursor()}, but through {@code count} members from a rank on. The set must have as many. */
-    final SortedSetCursor cursor(long first, long count, boolean descending) {
+    public final SortedSetCursor cursor(long first, long count, boolean descending) {
         boolean all = hidden().length == 0;
         long from = all ? first : rankAmongAll(first);
         long fromMs = all ? 0 : visibleFromMs;

@@ -5,6 +5,7 @@ import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
@@ -17,38 +18,72 @@ public final class SortedSetResult implements AutoCloseable {
 
     private static final int HASH = 1;
 
+    /** A larger result is built as a tree, because each new member of a packed set costs a walk over all others. */
+    private static final int PACKED_MEMBERS_MAX = 24;
+
     /** The number of members in one ZADD for replicas. */
     private static final long REPEATED_TOGETHER = 1024;
 
     private final SlotCall call;
     private final SlotStore workbench;
-    private final SortedSetValue set;
+    private SortedSetValue set;
     private int longest;
+
+    /** The least size that the members would have if they were packed. */
+    private long packedBytes;
     private boolean repeatsMembers;
 
     public SortedSetResult(SlotCall call) {
         this.call = call;
         workbench = call.workbench();
+        set = newSet(0);
+    }
+
+    /** The length of its key tells one set of the workbench from another. */
+    private SortedSetValue newSet(int keyLength) {
         MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
         Listpack.writeEmpty(empty, 0);
-        long record = workbench.insert(empty, 0, 0, HASH, empty, 0, Listpack.EMPTY_BYTES,
+        long record = workbench.insert(empty, 0, keyLength, HASH, empty, 0, Listpack.EMPTY_BYTES,
                 Encoding.SKIPLIST.kind(ValueType.SORTED_SET), SlotCall.NO_EXPIRY);
         // separate trees, because the trees of the call show the sources meanwhile
-        set = new SortedSetValue(workbench, record, HASH, workbench.newTrees());
+        return new SortedSetValue(workbench, record, HASH, workbench.newTrees());
     }
 
     /** Sets the score and the expiry of a member. The score must not be NaN. */
     public void put(PackedElement member, double score, long expiryMs) {
+        put(set.find(member.bytes(), member.offset(), member.length()), member, score, expiryMs);
+    }
+
+    private void put(boolean present, PackedElement member, double score, long expiryMs) {
         longest = Math.max(longest, member.length());
-        set.put(member, score, expiryMs, CollectionLimits.NONE);
+        packedBytes += present ? 0 : 4 + (member.isInteger() ? 0 : member.length());
+        set.put(present, member, score, expiryMs, CollectionLimits.NONE);
+        if (!set.isLarge() && set.size() == PACKED_MEMBERS_MAX + 1) {
+            set.grow();
+        }
+    }
+
+    /** Packs a tree again, so that the stored set is as small as one from ZADD. In the order of the scores, each member is appended. */
+    private void pack() {
+        SortedSetValue tree = set;
+        set = newSet(1);
+        try {
+            for (SortedSetCursor cursor = tree.cursor(); cursor.next(); ) {
+                PackedElement member = cursor.member();
+                boolean present = set.isLarge() && set.find(member.bytes(), member.offset(), member.length());
+                set.put(present, member, cursor.score(), cursor.expiryMs(), CollectionLimits.NONE);
+            }
+        } finally {
+            free(tree);
+        }
     }
 
     /** Adds a member. If it already exists, combines its old score with the new one, and it keeps the earlier one of the expiries. */
     void merge(PackedElement member, double score, long expiryMs, ScoreAggregate aggregate) {
         if (set.find(member.bytes(), member.offset(), member.length())) {
-            put(member, aggregate.of(set.score(), score), ExpiringMembers.earlier(set.expiryMs(), expiryMs));
+            put(true, member, aggregate.of(set.score(), score), ExpiringMembers.earlier(set.expiryMs(), expiryMs));
         } else {
-            put(member, score, expiryMs);
+            put(false, member, score, expiryMs);
         }
     }
 
@@ -96,6 +131,9 @@ public final class SortedSetResult implements AutoCloseable {
 
     /** As {@link #store(String)}, for the key in another argument. */
     public void store(int keyArg, String event) {
+        if (set.isLarge() && packedBytes <= PackedValue.BYTES_MAX) {
+            pack();
+        }
         long previous = call.lookupWrite(keyArg);
         long size = set.size();
         if (repeatsMembers && (size > 0 || previous != SlotStore.NONE)) {
@@ -115,6 +153,15 @@ public final class SortedSetResult implements AutoCloseable {
 
     @Override
     public void close() {
-        workbench.remove(set.record(), HASH);
+        free(set);
+    }
+
+    /** Frees a tree at once, because many event loops could make them faster than housekeeping frees them. */
+    private void free(SortedSetValue temporary) {
+        if (temporary.isLarge()) {
+            temporary.members().destroy();
+            workbench.forget(temporary.record());
+        }
+        workbench.remove(temporary.record(), HASH);
     }
 }

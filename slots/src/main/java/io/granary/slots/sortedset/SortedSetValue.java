@@ -171,7 +171,11 @@ public final class SortedSetValue extends ScoredMembers {
      * @param itsExpiryMs unix time in milliseconds, or {@link #NO_EXPIRY}
      */
     void put(PackedElement member, double itsScore, long itsExpiryMs, CollectionLimits limits) {
-        boolean present = find(member.bytes(), member.offset(), member.length());
+        put(find(member.bytes(), member.offset(), member.length()), member, itsScore, itsExpiryMs, limits);
+    }
+
+    /** As the other method, with the result of {@link #find}. A packed set needs no search for a member that is known to be new. */
+    void put(boolean present, PackedElement member, double itsScore, long itsExpiryMs, CollectionLimits limits) {
         long before = present ? expiryMs() : NO_EXPIRY;
         if (!present) {
             add(member.bytes(), member.offset(), member.length(), itsScore, limits);
@@ -248,9 +252,13 @@ public final class SortedSetValue extends ScoredMembers {
 
     /** Converts a packed set into a tree if it is larger than a packed value may be. If memory runs out, it stays packed. */
     void growIfTooLarge() {
-        if (isLarge() || store.valueLength(record) <= PackedValue.BYTES_MAX) {
-            return;
+        if (!isLarge() && store.valueLength(record) > PackedValue.BYTES_MAX) {
+            grow();
         }
+    }
+
+    /** Converts a packed set of any size into a tree. */
+    void grow() {
         SortedSetCursor packed =
                 new SortedSetCursor(memory, start(), 0, Listpack.count(memory, start()) / PackedOrder.STEP, false, 0);
         ScoreTree members = trees.sortedSet();

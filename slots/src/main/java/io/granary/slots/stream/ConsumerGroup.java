@@ -6,6 +6,7 @@ import static io.granary.resp.Segments.setLong;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer group, as a command reads and changes it: its position in the stream, and its consumers. */
@@ -114,16 +115,41 @@ public final class ConsumerGroup {
         return new Consumer(names, pending, withNumber);
     }
 
+    /** A consumer in a list. It is valid until the next change. */
+    record Listed(Consumer consumer, NumberedNames.Name name, long pendingCount) {}
+
     /** All consumers, sorted by name. */
-    public List<Consumer> consumers() {
-        return owners().stream().filter(consumer -> !consumer.isReleaseList()).toList();
+    List<Listed> consumers() {
+        return list(names.numbers(number), 0);
+    }
+
+    /** The consumers that have pending entries, sorted by name. In a large group, most others may be idle. */
+    List<Listed> consumersWithPending() {
+        if (pendingCount() >= ownerCount()) {
+            return list(names.numbers(number), 1);
+        }
+        IntStream.Builder owners = IntStream.builder();
+        pending.forEach(number, () -> owners.add(pending.consumer()));
+        return list(owners.build().toArray(), 1);
+    }
+
+    private List<Listed> list(int[] numbers, long pendingMin) {
+        List<Listed> listed = new ArrayList<>();
+        names.visit(numbers, Consumer.FACTS_BYTES, (name, entries) -> {
+            Consumer consumer = new Consumer(names, pending, name.number(), name.offset() - Consumer.FACTS_BYTES);
+            if (entries >= pendingMin && !consumer.isReleaseList()) {
+                listed.add(new Listed(consumer, name, entries));
+            }
+        });
+        listed.sort((one, other) -> one.name().compareTo(other.name()));
+        return listed;
     }
 
     /** As {@link #consumers}, with the list of released entries. Each pending entry has one owner. */
     List<Consumer> owners() {
         List<Consumer> consumers = new ArrayList<>();
         names.sorted(number, Consumer.FACTS_BYTES)
-                .forEach(name -> consumers.add(new Consumer(names, pending, name.number())));
+                .forEach(name -> consumers.add(new Consumer(names, pending, name.number(), name.offset() - Consumer.FACTS_BYTES)));
         return consumers;
     }
 
@@ -164,11 +190,8 @@ public final class ConsumerGroup {
 
     /** Removes a consumer with its pending entries. */
     public void remove(Consumer consumer) {
-        pending.prepareRemoval(number, consumer.number());
         names.prepareRemoval(number, consumer.number(), Consumer.FACTS_BYTES);
-        for (boolean more = pending.seek(number, consumer.number(), 0, 0); more; more = pending.next()) {
-            pending.remove();
-        }
+        pending.removeAll(number, consumer.number());
         names.remove(number, consumer.number(), Consumer.FACTS_BYTES);
     }
 }

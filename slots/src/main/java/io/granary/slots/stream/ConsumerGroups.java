@@ -54,7 +54,7 @@ public final class ConsumerGroups {
     public List<ConsumerGroup> all() {
         List<ConsumerGroup> groups = new ArrayList<>();
         names.sorted(NumberedNames.STREAM, ConsumerGroup.FACTS_BYTES)
-                .forEach(name -> groups.add(new ConsumerGroup(names, pending, name.number())));
+                .forEach(name -> groups.add(new ConsumerGroup(names, pending, name.number(), name.offset() - ConsumerGroup.FACTS_BYTES)));
         return groups;
     }
 
@@ -68,7 +68,11 @@ public final class ConsumerGroups {
 
     /** Removes a group with its consumers and pending entries. */
     public void remove(ConsumerGroup group) {
-        group.owners().forEach(group::remove);
+        List<Consumer> owners = group.owners();
+        owners.forEach(owner -> names.prepareRemoval(group.number(), owner.number(), Consumer.FACTS_BYTES));
+        names.prepareRemoval(NumberedNames.STREAM, group.number(), ConsumerGroup.FACTS_BYTES);
+        pending.removeAll(group.number(), owners);
+        owners.forEach(owner -> names.remove(group.number(), owner.number(), Consumer.FACTS_BYTES));
         names.remove(NumberedNames.STREAM, group.number(), ConsumerGroup.FACTS_BYTES);
     }
 

@@ -8,7 +8,9 @@ import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /**
  * The names of groups and consumers, and the facts about each of them. Each name has a number, which all other data use to
@@ -22,6 +24,9 @@ final class NumberedNames {
 
     private static final int FACTS = 0;
     private static final int NAMES = 1;
+
+    /** So many steps to the next entry cost about as much as counting by two searches. */
+    private static final int STEPS_MAX = 32;
 
     private final KeyedTree tree;
     private final MemorySegment memory;
@@ -140,7 +145,34 @@ final class NumberedNames {
         return names;
     }
 
-    private int[] numbers(int owner) {
+    /**
+     * Visits the names of some numbers once each, with the count of the further entries of the number. The numbers of a group's consumers mostly
+     * follow each other, so this is one walk through the tree. The visitor must not use the tree.
+     */
+    void visit(int[] numbers, int factsBytes, ObjLongConsumer<Name> visitor) {
+        Arrays.sort(numbers);
+        boolean more = false;
+        for (int i = 0; i < numbers.length; i++) {
+            int number = numbers[i];
+            if (i > 0 && number == numbers[i - 1]) {
+                continue;
+            }
+            long facts = more && tree.first() == number ? tree.offset() : facts(number);
+            Name name = new Name(number, memory, facts + factsBytes, tree.length() - factsBytes);
+            long entries = 0;
+            for (more = tree.next(); more && tree.first() == number && entries < STEPS_MAX; more = tree.next()) {
+                entries++;
+            }
+            if (entries == STEPS_MAX) {
+                entries = tree.countBefore(number, -1, 0, 0) - tree.countBefore(number, NAMES, 0, 0);
+                more = false;
+            }
+            visitor.accept(name, entries);
+        }
+    }
+
+    /** The numbers of an owner's names. */
+    int[] numbers(int owner) {
         int[] numbers = new int[Math.toIntExact(count(owner))];
         boolean more = tree.seek(owner, NAMES, 0, 0);
         for (int i = 0; i < numbers.length && more; i++) {

@@ -147,17 +147,12 @@ public final class PendingCommands {
         StreamReply.id(call, pending.ms(), pending.sequence());
         pending.last(group.number());
         StreamReply.id(call, pending.ms(), pending.sequence());
-        long mark = reply.buffer().mark();
-        long replied = 0;
-        for (Consumer consumer : group.consumers()) {
-            long count = consumer.pendingCount();
-            if (count > 0) {
-                reply.array(2);
-                StreamReply.name(call, consumer.name());
-                reply.bulkInteger(count);
-                replied++;
-            }
+        List<ConsumerGroup.Listed> consumers = group.consumersWithPending();
+        reply.array(consumers.size());
+        for (ConsumerGroup.Listed consumer : consumers) {
+            reply.array(2);
+            StreamReply.name(call, consumer.name());
+            reply.bulkInteger(consumer.pendingCount());
         }
-        reply.arrayBefore(mark, replied);
     }
 }

@@ -10,6 +10,7 @@ import static io.granary.resp.Segments.setLong;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 
 /**
  * The entries that the consumers of a group have received but not acknowledged. They are sorted by ID, for the group and for
@@ -272,14 +273,31 @@ public final class PendingEntries {
         deliveries = withDeliveries;
     }
 
-    /** Makes sure that there is memory for the removal of a consumer's pending entries. Only during a snapshot, this allocates memory. */
-    void prepareRemoval(int ofGroup, int ofConsumer) {
-        for (boolean more = seek(ofGroup, ofConsumer, 0, 0); more; more = next()) {
-            tree.change();
-            if (tree.find(ofConsumer, PENDING, ms, sequence)) {
-                tree.change();
-            }
+    /** Removes the pending entries of a consumer. Only during a snapshot, this needs memory. If there is none, nothing changes. */
+    void removeAll(int ofGroup, int ofConsumer) {
+        tree.changeAll(ofConsumer, PENDING);
+        if (count(ofConsumer) == count(ofGroup)) {
+            tree.changeAll(ofGroup, PENDING);
+            tree.removeAll(ofGroup, PENDING);
+        } else {
+            findInGroup(ofGroup, ofConsumer, tree::change);
+            findInGroup(ofGroup, ofConsumer, tree::remove);
         }
+        tree.removeAll(ofConsumer, PENDING);
+    }
+
+    private void findInGroup(int ofGroup, int ofConsumer, Runnable action) {
+        for (boolean more = seek(ofGroup, ofConsumer, 0, 0); more; more = next()) {
+            action.run();
+        }
+    }
+
+    /** As the other method, for all consumers of the group. */
+    void removeAll(int ofGroup, List<Consumer> owners) {
+        tree.changeAll(ofGroup, PENDING);
+        owners.forEach(each -> tree.changeAll(each.number(), PENDING));
+        tree.removeAll(ofGroup, PENDING);
+        owners.forEach(each -> tree.removeAll(each.number(), PENDING));
     }
 
     /** Removes the present entry. Afterwards, {@link #next} shows the one that follows it. */

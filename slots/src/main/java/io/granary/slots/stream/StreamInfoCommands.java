@@ -82,13 +82,14 @@ public final class StreamInfoCommands {
             throw GroupArguments.noGroup(call.request(), KEY, GROUP);
         }
         ReplyWriter reply = call.reply();
-        List<Consumer> consumers = group.consumers();
+        List<ConsumerGroup.Listed> consumers = group.consumers();
         reply.array(consumers.size());
-        for (Consumer consumer : consumers) {
+        for (ConsumerGroup.Listed listed : consumers) {
+            Consumer consumer = listed.consumer();
             reply.map(4);
             reply.bulk("name");
-            StreamReply.name(call, consumer.name());
-            number(reply, "pending", consumer.pendingCount());
+            StreamReply.name(call, listed.name());
+            number(reply, "pending", listed.pendingCount());
             number(reply, "idle", Math.max(0, call.nowMs() - consumer.seenMs()));
             number(reply, "inactive",
                     consumer.activeMs() == Consumer.NEVER ? Consumer.NEVER : call.nowMs() - consumer.activeMs());
@@ -207,16 +208,17 @@ public final class StreamInfoCommands {
             progress(call, progress, group);
             number(reply, "pel-count", group.pendingCount());
             pending(call, group, group.number(), count);
-            List<Consumer> consumers = group.consumers();
+            List<ConsumerGroup.Listed> consumers = group.consumers();
             reply.bulk("consumers");
             reply.array(consumers.size());
-            for (Consumer consumer : consumers) {
+            for (ConsumerGroup.Listed listed : consumers) {
+                Consumer consumer = listed.consumer();
                 reply.map(5);
                 reply.bulk("name");
-                StreamReply.name(call, consumer.name());
+                StreamReply.name(call, listed.name());
                 number(reply, "seen-time", consumer.seenMs());
                 number(reply, "active-time", consumer.activeMs());
-                number(reply, "pel-count", consumer.pendingCount());
+                number(reply, "pel-count", listed.pendingCount());
                 pending(call, group, consumer.number(), count);
             }
         }

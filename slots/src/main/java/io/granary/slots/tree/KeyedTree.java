@@ -289,6 +289,32 @@ public final class KeyedTree extends BlockTree {
         return offset();
     }
 
+    /** Copies the leaves that a snapshot still needs, so that {@link #removeAll} needs no memory. */
+    public void changeAll(int first, int second) {
+        for (boolean more = seek(first, second, 0, 0); more && begins(at, first, second); more = nextWithEntry()) {
+            change();
+        }
+    }
+
+    /** Removes all entries whose keys begin with two numbers, a leaf at a time. */
+    public void removeAll(int first, int second) {
+        while (seek(first, second, 0, 0) && begins(at, first, second)) {
+            long end = at;
+            int count = 0;
+            for (; end < leafEnd() && begins(end, first, second); end += KeyedEntry.size(memory, end)) {
+                count++;
+            }
+            splice(at, (int) (end - at), 0);
+            addElements(-count);
+            settle();
+        }
+    }
+
+    private boolean begins(long entry, int first, int second) {
+        int sizes = KeyedEntry.sizes(memory, entry);
+        return KeyedEntry.first(memory, entry, sizes) == first && KeyedEntry.second(memory, entry, sizes) == second;
+    }
+
     /** Removes the entry that was found last. */
     public void remove() {
         splice(at, KeyedEntry.size(memory, at), 0);

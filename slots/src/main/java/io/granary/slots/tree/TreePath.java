@@ -111,8 +111,8 @@ abstract class TreePath {
         return made;
     }
 
-    /** Frees a value at once because it could not be completed. */
-    final void destroy() {
+    /** Frees a value at once that no key has had, so that no snapshot knows it. */
+    public final void destroy() {
         owner.addBytes(-head.bytes(), head.group());
         TreeRemoval removal = new TreeRemoval(heap.memory());
         boolean more = true;

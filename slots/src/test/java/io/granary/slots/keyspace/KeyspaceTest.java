@@ -214,6 +214,43 @@ class KeyspaceTest {
     }
 
     @Test
+    void randomKeysShareOneCountOfTheSlotsAndStillFindANewKey() {
+        try (Fixture fixture = new Fixture(true)) {
+            for (int i = 0; i < 200; i++) {
+                fixture.put("k" + i, "x");
+            }
+            Set<SlotWeights> counts = new HashSet<>(Set.of(fixture.keyspace.weights(fixture.keyspace.database(0))));
+            fixture.put("new", "x");
+            fixture.remove("k0");
+            Random random = new Random(2);
+            Set<String> drawn = new HashSet<>();
+            for (int i = 0; i < 5_000; i++) {
+                assertThat(fixture.keyspace.random(0, random, (store, record) -> drawn.add(Fixture.text(store.key(record))))).isTrue();
+                counts.add(fixture.keyspace.weights(fixture.keyspace.database(0)));
+            }
+            assertThat(drawn).hasSize(200).contains("new");
+            assertThat(counts).hasSize(2);
+        }
+    }
+
+    @Test
+    void theSumsOfTablesFollowGrowthRemovalsAndFlushes() {
+        try (Fixture fixture = new Fixture(false)) {
+            SlotTable table = fixture.only().table();
+            for (int i = 0; i < 9_000; i++) {
+                if (i / 3_000 == 1) {
+                    fixture.remove("k" + i % 3_000);
+                } else {
+                    fixture.put("k" + i % 3_000, "x");
+                }
+                assertThat(fixture.keyspace.tables(0)).isEqualTo(new TableFigures(table.bytes(), table.movingBytes(), table.isMoving() ? 1 : 0));
+            }
+            fixture.keyspace.flush(0);
+            assertThat(fixture.keyspace.tables(0)).isEqualTo(TableFigures.NONE);
+        }
+    }
+
+    @Test
     void countersStartAfreshAfterAReset() {
         try (Fixture fixture = new Fixture(true)) {
             fixture.store("a").hit();

@@ -198,11 +198,14 @@ class ConsumerGroupsTest {
             }
             assertThat(group.consumers().stream().map(consumer -> text(consumer.name())))
                     .containsExactlyElementsOf(expected.consumers.keySet()).isSortedAccordingTo(Comparator.naturalOrder());
-            for (Consumer consumer : group.consumers()) {
+            assertThat(group.consumersWithPending().stream().map(consumer -> text(consumer.name()))).containsExactlyElementsOf(
+                    expected.consumers.keySet().stream().filter(name -> !expected.shown(name).isEmpty()).toList());
+            for (ConsumerGroup.Listed listed : group.consumers()) {
+                Consumer consumer = listed.consumer();
                 String name = text(consumer.name());
                 assertThat(new Times(consumer.seenMs(), consumer.activeMs())).isEqualTo(expected.consumers.get(name));
                 assertThat(shown(groups.pending(), group, consumer.number())).isEqualTo(expected.shown(name));
-                assertThat(consumer.pendingCount()).isEqualTo(expected.shown(name).size());
+                assertThat(listed.pendingCount()).isEqualTo(consumer.pendingCount()).isEqualTo(expected.shown(name).size());
             }
         }
     }

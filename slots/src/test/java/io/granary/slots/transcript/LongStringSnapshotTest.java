@@ -116,7 +116,8 @@ class LongStringSnapshotTest {
     @ParameterizedTest
     @ValueSource(strings = {"SETBIT key 8000000 0; SETBIT key 8000001 1; SETBIT key 8000000 1; SETBIT key 7 1",
             "SETRANGE key 999420 changed-here", "BITFIELD key INCRBY u8 2400000 1 SET i64 8028130 -1 INCRBY u8 #2000002 1",
-            "APPEND key more; SETRANGE key 2000000 changed", "EXPIRE key 100; PERSIST key", "SET key short", "DEL key", "FLUSHALL SYNC"})
+            "APPEND key more; SETRANGE key 2000000 changed", "EXPIRE key 100; PERSIST key", "SET key short", "DEL key", "FLUSHALL SYNC",
+            "RENAME key a-longer-name; SETRANGE a-longer-name 999420 changed", "MOVE key 1"})
     void aCommonChangeCopiesLittle(String requests) {
         readFirstPiece();
         long before = pageBytes();
