@@ -17,8 +17,11 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.SlotCall;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -48,6 +51,9 @@ public final class CommandCommands {
             "    Return the keys and the access flags from a full Redis command.");
 
     private final Supplier<? extends CommandTable<?>> table;
+
+    /** The reply to COMMAND, by whether it is for RESP3. Some clients ask for it on each new connection. */
+    private final Map<Boolean, List<byte[]>> encodedInfo = new ConcurrentHashMap<>();
 
     private CommandCommands(Supplier<? extends CommandTable<?>> table) {
         this.table = table;
@@ -92,10 +98,18 @@ public final class CommandCommands {
     }
 
     private void infoOfAll(ReplyWriter reply) {
+        encodedInfo.computeIfAbsent(reply.resp3(), _ -> encodeInfo(reply)).forEach(reply::raw);
+    }
+
+    private List<byte[]> encodeInfo(ReplyWriter reply) {
+        long mark = reply.buffer().mark();
         List<? extends Command<?>> commands = table.get().commands();
         CommandInfoReply info = new CommandInfoReply(reply);
         reply.array(commands.size());
         commands.forEach(info::write);
+        List<byte[]> pieces = new ArrayList<>();
+        reply.buffer().cut(mark, piece -> pieces.add(piece.toArray(ValueLayout.JAVA_BYTE)));
+        return pieces;
     }
 
     private void count(SlotCall call) {

@@ -7,6 +7,7 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
@@ -103,11 +104,17 @@ public final class SetKind implements ValueKind {
         SetValue set = new SetValue(store, record, hash);
         PackedElement member = new PackedElement();
         int step = set.step();
+        // Each new member of a packed set costs a walk over all others.
+        boolean grows = Listpack.bytes(bytes, listpack) > PackedValue.BYTES_MAX;
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
             set.add(member.read(bytes, at), limits);
             long expiryMs = step == 1 ? ExpiringMembers.NO_EXPIRY : SetValue.expiry(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
                 set.expire(member.bytes(), member.offset(), member.length(), expiryMs, limits);
+            }
+            if (grows && !set.isLarge() && set.isCalledHashtable()) {
+                grows = false;
+                set.grow();
             }
         }
         return set.record();

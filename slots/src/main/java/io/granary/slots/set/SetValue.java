@@ -275,9 +275,13 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     /** Converts a packed set into a tree if it is larger than a packed value may be. If memory runs out, it stays packed. */
     void growIfTooLarge() {
-        if (isLarge() || store.valueLength(record) <= PackedValue.BYTES_MAX) {
-            return;
+        if (!isLarge() && store.valueLength(record) > PackedValue.BYTES_MAX) {
+            grow();
         }
+    }
+
+    /** Converts a packed set of any size into a tree. */
+    void grow() {
         SetCursor packed = SetCursor.ofAll(this);
         FieldTree members = trees.set();
         record = TreeGrowth.grow(members, store, record, hash, () -> {

@@ -8,6 +8,7 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
@@ -109,9 +110,15 @@ public final class SortedSetKind implements ValueKind {
     public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
         SortedSetValue set = new SortedSetValue(store, record, hash, store.newTrees());
         PackedElement member = new PackedElement();
+        // Each new member of a packed set costs a walk over all others.
+        boolean grows = Listpack.bytes(bytes, listpack) > PackedValue.BYTES_MAX;
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             member.read(bytes, at);
             set.put(member, score(bytes, at), PackedScore.expiryMs(bytes, Listpack.next(bytes, at)), limits);
+            if (grows && !set.isLarge() && set.encoding() == Encoding.SKIPLIST) {
+                grows = false;
+                set.grow();
+            }
         }
         return set.record();
     }
