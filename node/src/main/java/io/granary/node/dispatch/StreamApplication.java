@@ -430,8 +430,8 @@ public final class StreamApplication implements AppliedStream {
     }
 
     /**
-     * Takes locks if the stream is still current. If a busy script holds one, the stream ends before the next unit, and the replica asks for
-     * this unit again later.
+     * Takes locks if the stream is still current. If a busy script holds one, the stream ends before the next unit, and the replica asks
+     * for this unit again later.
      */
     void lockForUnits(BitSet stripes) throws StreamException {
         try {

@@ -11,7 +11,8 @@ import java.util.Arrays;
 
 /**
  * Collects short keys of an RDB with their values before they are added to their tables. It first reads the places of some keys in the
- * tables. These reads do not depend on each other, so the processor waits for the memory once and not for each key. For one thread at a time.
+ * tables. These reads do not depend on each other, so the processor waits for the memory once and not for each key.
+ * For one thread at a time.
  */
 final class KeyBatch implements AutoCloseable {
 

@@ -79,7 +79,7 @@ final class ShadowKeys implements KeyBatch.Taker {
         return new RdbException("a " + key.type.text() + " is damaged", key.position);
     }
 
-    /** If an earlier key has the same name, gives the misplaced one of both another name. Returns the memory with the name of the new key. */
+    /** If an earlier key has the same name, renames the misplaced one of both. Returns the memory with the name of the new key. */
     private MemorySegment freeName(LoadedKey key, MemorySegment memory) throws RdbException {
         SlotStore store = key.store;
         long first = store.find(memory, key.offset, key.length, key.hash);
@@ -98,13 +98,14 @@ final class ShadowKeys implements KeyBatch.Taker {
     }
 
     /**
-     * In a cluster the earlier key may have any type: up to release 0.3.0, a node has also stored the keys of a command over several slots in
-     * slot 0, if the command came from an append-only file.
+     * In a cluster the earlier key may have any type: up to release 0.3.0, a node has also stored the keys of a command over several slots
+     * in slot 0, if the command came from an append-only file.
      */
     private void renameEarlier(LoadedKey key, long first) throws RdbException {
         SlotStore store = key.store;
         if (!isSuspect(store, first) && !keyspace.numbers().areDistributed(key.database)) {
-            throw new RdbException("this RDB holds a key of database " + keyspace.numbers().forClients(key.database) + " twice", key.position);
+            throw new RdbException(
+                    "this RDB holds a key of database " + keyspace.numbers().forClients(key.database) + " twice", key.position);
         }
         MemorySegment name = newName(store, first);
         int length = (int) name.byteSize();
