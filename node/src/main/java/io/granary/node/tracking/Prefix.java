@@ -60,7 +60,9 @@ final class Prefix {
         if (tooMany) {
             return;
         }
-        if (changed.put(key, author == null ? 0 : author.id()) == null) {
+        // the expiry of a last field is followed by the removal of its key, which must not hide it
+        long by = author == null || Long.valueOf(0).equals(changed.get(key)) ? 0 : author.id();
+        if (changed.put(key, by) == null) {
             bytes += KEY_BYTES + (long) key.length;
             if (bytes > BYTES_MAX) {
                 changed.clear();

@@ -160,11 +160,16 @@ public final class Tracking implements KeyEventListener {
         }
         long[] readers = table.remove(store.slot(), key, offset, length);
         if (readers.length > 0) {
-            tell(readers, List.of(key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)), registry.running());
+            tell(readers, List.of(key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)), author(event));
         }
         if (broadcasts.size() > 0) {
-            broadcasts.changed(key, offset, length, registry.running());
+            broadcasts.changed(key, offset, length, author(event));
         }
+    }
+
+    /** The client that has made a change. Its requests also cause expiry and eviction, but it cannot know which keys these remove. */
+    private @Nullable ClientSession author(@Nullable String event) {
+        return event != null && (event.endsWith("expired") || event.equals(SlotStore.EVICTED)) ? null : registry.running();
     }
 
     /** Sends invalidations to the readers of keys, but not to the author of the change if it uses NOLOOP. */
