@@ -82,7 +82,7 @@ public final class AggregateCommands {
             index.cursors().requireRoom(call.nowMs());
         }
         SearchCommand search = new SearchCommand(call, index, options.query, text);
-        ParsedQuery query = search.parse();
+        ParsedQuery query = search.query(progress);
         Matches matches = search.find(query, options.addsScores, progress);
         FoundFields fields = new FoundFields(index, matches, () -> query, search.form(), call.nowMs());
         FoundDocuments documents = new FoundDocuments(index, fields, matches, query.nearest() != null, options.addsScores);

@@ -111,7 +111,7 @@ public final class SearchCommand {
     /** @param progress the steps that the query has taken already, if any */
     void run(@Nullable Progress progress) {
         options.deadline = Deadline.of(call, options);
-        ParsedQuery query = parse();
+        ParsedQuery query = query(progress);
         if (slots != null && query.nearest() != null) {
             nearest = query.nearest().count();
             // the nearest of all nodes are chosen before the rows are sorted
@@ -170,6 +170,11 @@ public final class SearchCommand {
         }
     }
 
+    /** The query of a search that begins, or that has taken some steps. A long query has many steps, so it is parsed only once. */
+    ParsedQuery query(@Nullable Progress progress) {
+        return progress instanceof Finding begun && begun.index() == index ? begun.query() : parse();
+    }
+
     ParsedQuery parse() {
         return parse(SearchText.of(call.request(), text));
     }
@@ -210,7 +215,7 @@ public final class SearchCommand {
     Matches find(ParsedQuery query, boolean scored, @Nullable Progress progress) {
         Scorer scorer = scored ? options.scorer : null;
         Finding finding = progress instanceof Finding begun && begun.index() == index ? begun
-            : new Finding(index.search(query, within(), scorer), Deadline.of(call, options));
+            : new Finding(query, index.search(query, within(), scorer), Deadline.of(call, options));
         options.deadline = finding.deadline();
         options.deadline.check(call, finding);
         while (!finding.search().step()) {

@@ -9,6 +9,7 @@ import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -32,7 +33,9 @@ public final class TextSearch {
     private final Matching options;
     private final Map<Query.Word, List<WordGroup>> known = new HashMap<>();
     /** The documents of words and phrases that {@link Preparation} has found. */
-    private final Map<Query, DocumentSet> prepared = new HashMap<>();
+    private final Map<Query.Word, DocumentSet> prepared = new HashMap<>();
+    /** By identity, because the hash of nested phrases takes long. */
+    private final IdentityHashMap<Query.Phrase, DocumentSet> phrases = new IdentityHashMap<>();
 
     TextSearch(TextIndex index, Matching options) {
         this.index = index;
@@ -80,12 +83,17 @@ public final class TextSearch {
         // an earlier beginning does not know the latest words
         known.clear();
         prepared.clear();
+        phrases.clear();
         return new Preparation(index, this, query);
     }
 
-    /** Keeps what was found for a word or a phrase. */
-    void keep(Query part, DocumentSet found) {
-        prepared.put(part, found);
+    /** Keeps what was found for a word. */
+    void keep(Query.Word word, DocumentSet found) {
+        prepared.put(word, found);
+    }
+
+    void keep(Query.Phrase phrase, DocumentSet found) {
+        phrases.put(phrase, found);
     }
 
     /** Keeps the words of the index that match a pattern. */
@@ -101,7 +109,7 @@ public final class TextSearch {
 
     /** The documents with a phrase, as a new set. */
     public DocumentSet find(Query.Phrase phrase) {
-        DocumentSet ready = prepared.get(phrase);
+        DocumentSet ready = phrases.get(phrase);
         if (ready != null) {
             return ready.copy();
         } else if (!phrase.words().isEmpty()) {
