@@ -37,7 +37,7 @@ public final class Suspension {
     private enum Reason {
         /** The next request could not run yet: clients are paused, or its key is loaded. {@link #wake} tries it again. */
         PAUSE,
-        /** The event loop serves its other clients first. */
+        /** The event loop serves its other clients first, or a replica catches up. */
         TURN,
         /** The release of a lock wakes the client. */
         LOCK,
@@ -60,7 +60,7 @@ public final class Suspension {
         return !reasons.isEmpty();
     }
 
-    /** Whether requests wait only until the event loop has served its other clients. */
+    /** Whether requests wait only until the event loop has served its other clients, or for the throttle of writes. */
     boolean givesWay() {
         return reasons.contains(Reason.TURN);
     }
@@ -87,6 +87,11 @@ public final class Suspension {
     /** Lets the client's further requests wait until {@link #wake}. */
     public void suspend() {
         reasons.add(Reason.PAUSE);
+    }
+
+    /** As {@link #suspend}, for a moment after which the requests run even if the client has gone. */
+    public void giveWay() {
+        reasons.add(Reason.TURN);
     }
 
     /** Resumes the requests of the client. From any thread. */

@@ -206,7 +206,12 @@ public final class ClientDelays {
         if (!waits || session.follower() != null) {
             return false;
         }
-        suspend(session);
+        if (paused()) {
+            suspend(session);
+        } else {
+            session.suspension().giveWay();
+            waiting.add(session);
+        }
         return true;
     }
 

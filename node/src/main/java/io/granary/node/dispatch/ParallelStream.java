@@ -167,6 +167,9 @@ public final class ParallelStream implements AppliedStream {
                 throw StreamException.diverged(String.valueOf(failed.getMessage()));
             }
             follower.applied(in, index.start(first), index.start(end) - index.start(first), caller.database());
+        } catch (StreamException | RuntimeException | Error broken) {
+            follower.diverged();
+            throw broken;
         } finally {
             StripeLock ofOffset = keyspace.stripe(StreamApplication.OFFSET_STRIPE);
             ofOffset.takeOver();

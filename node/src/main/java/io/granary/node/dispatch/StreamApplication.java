@@ -229,9 +229,17 @@ public final class StreamApplication implements AppliedStream {
         }
         StreamException failure = writes.takeFailure();
         if (failure != null) {
-            throw failure;
+            throw reported(failure);
         }
         return true;
+    }
+
+    /** A lock is still held, so no snapshot or promotion takes half a unit for a part of the primary's history. */
+    private StreamException reported(StreamException failure) {
+        if (failure.needsFullSync()) {
+            follower.diverged();
+        }
+        return failure;
     }
 
     private StreamException unreadable() {
@@ -476,7 +484,7 @@ public final class StreamApplication implements AppliedStream {
             throw StreamException.inapplicable(error);
         }
         if (unit.has(CommandFlag.WRITE) || error.equals(Errors.OUT_OF_MEMORY.text())) {
-            throw writes.failureOf(unit);
+            throw reported(writes.failureOf(unit));
         }
         follower.erred(unit.command().fullName(), error);
     }

@@ -18,6 +18,9 @@ public interface StreamFollower {
      */
     void applied(MemorySegment bytes, long from, long length, int database);
 
+    /** Reports that the data have changes that the offset does not describe. No other thread has held all locks since. */
+    default void diverged() { }
+
     /** Whether a request is a message to this follower, not a command to run. */
     boolean asks(Request request);
 

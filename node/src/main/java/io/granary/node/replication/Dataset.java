@@ -329,11 +329,16 @@ public final class Dataset {
         tell("this node has been elected anew, and the history has a new name");
     }
 
+    /** As {@link #changeId}, for the thread that applies the stream. Its lock of one slot keeps out all other changes of the history. */
+    void leaveHistory() {
+        history.renameAlone(ids.get());
+    }
+
     /** Gives the history a new ID, so that no replica can continue with it. */
     public void changeId() {
         keyspace.lockAll();
         try {
-            history.renameAlone(ids.get());
+            leaveHistory();
         } finally {
             keyspace.unlockAll();
         }

@@ -56,8 +56,11 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
-    /** A unit of the stream (a command or a transaction) was applied. The locks of its slots are still held. */
+    /** Units of the stream (commands or transactions) were applied. The lock of a slot has been held since. */
     void applied(MemorySegment bytes, long from, long length, int database);
+
+    /** The data have changes that the offset does not describe. The lock of a slot has been held since. */
+    void diverged();
 
     /** The complete requests of one socket read were applied. No lock is held. */
     void appliedSome();

@@ -158,6 +158,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     }
 
     @Override
+    public void diverged() {
+        owner.diverged();
+    }
+
+    @Override
     public void erred(String command, String error) {
         owner.erred(command, error);
     }

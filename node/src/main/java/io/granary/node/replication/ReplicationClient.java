@@ -395,6 +395,11 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
+    public void diverged() {
+        dataset.leaveHistory();
+    }
+
+    @Override
     public void erred(String command, String error) {
         replication.erred(command, error);
     }

@@ -99,6 +99,20 @@ class WriteThrottleTest {
     }
 
     @Simulated
+    void aClientThatWaitsForTheThrottleOnlyGivesWay() {
+        try (Shard shard = new Shard(MB / 16, false); Connection other = shard.primary.connect()) {
+            shard.write(1);
+            other.ask("CLIENT", "SETNAME", "other");
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+            other.ask("SET", "key", "x".repeat(MB));
+            assertThat(other.request("INCR", "last").isSilent(20)).isTrue();
+            assertThat(shard.client.ask("CLIENT", "LIST").text()).containsPattern("name=other .* flags=N ");
+            other.reset();
+            await().until(() -> shard.client.ask("EXISTS", "last").text().equals("1"));
+        }
+    }
+
+    @Simulated
     void aReplicaThatDoesNotAdvanceSlowsNoClient() {
         try (Shard shard = new Shard(0, false)) {
             shard.assertOutrun();
