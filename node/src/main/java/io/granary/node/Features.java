@@ -55,7 +55,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
                 base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current,
-                id -> peers.cluster().olderMembers().getOrDefault(id, false));
+                () -> peers.cluster().olderMembers());
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
         return new Features(List.of(following, sources, indexes, search, undo, balance, sentinel), sourcedKeys, search.answers());
     }

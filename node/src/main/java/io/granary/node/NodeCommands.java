@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.modules.DataCommands;
+import io.granary.node.acl.PermissionCheck;
 import io.granary.node.aof.AofCommands;
 import io.granary.node.aof.AofReload;
 import io.granary.node.commands.Authentication;
@@ -38,6 +39,7 @@ import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.RoleCommands;
 import io.granary.node.tracking.TrackingCommands;
+import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.SlotCall;
@@ -105,7 +107,7 @@ final class NodeCommands {
         Configuration configuration = base.configuration();
         families.add(new ConfigCommands(
                 configuration, () -> observability.get().reset(), this::changeSettings, base.condition()::awaitsData).table());
-        families.add(new SearchConfigCommands(configuration, this::changeSettings).table());
+        families.add(new SearchConfigCommands(configuration, this::changeSettings, this::mayChangeSettings).table());
         families.add(new ServerCommands(client -> observability.get().info(client), base.shutdown(), clients.busyScripts()).table());
         families.add(new ProblemCommands(() -> observability.get().problems()).table());
         families.add(new SlowLogCommands(node.slowLog()).table());
@@ -157,6 +159,14 @@ final class NodeCommands {
         families.add(node.slotStats().table());
         families.add(ClusterModeCommands.TABLE);
         families.add(node.standalone().table());
+    }
+
+    /** Whether the caller could run CONFIG SET under this name. */
+    private boolean mayChangeSettings(SlotCall slotCall) {
+        NodeCall call = (NodeCall) slotCall;
+        Command<NodeCall> set = table.find("config", "set");
+        return set != null && !call.isOfScript()
+                && new PermissionCheck().denial(call.caller().user().rules(), set, new Request(), 0, 1) == null;
     }
 
     private void changeSettings(SlotCall slotCall, List<String> namesAndValues) throws BadValueException {

@@ -111,7 +111,7 @@ final class HybridOptions {
             } else if (isRange && words.take("RADIUS")) {
                 radius = words.decimal("RADIUS");
             } else if (!isRange && words.take("EF_RUNTIME")) {
-                effort = VectorOptions.of(Map.of("ef_runtime", Long.toString(Math.max(1, (long) words.decimal("EF_RUNTIME")))));
+                effort = VectorOptions.of(Map.of("ef_runtime", Integer.toString(Math.max(1, (int) words.decimal("EF_RUNTIME")))));
             } else if (isRange && words.take("EPSILON")) {
                 // the search measures all vectors
                 words.decimal(words.previous());

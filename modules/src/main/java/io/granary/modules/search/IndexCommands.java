@@ -91,7 +91,7 @@ public final class IndexCommands {
         if (indexes != null && indexes.find(name) != null) {
             throw new CommandException("Index already exists");
         }
-        Definition definition = Definition.parseNew(name, Words.of(call.request(), 2).all());
+        Definition definition = Definition.parse(name, Words.of(call.request(), 2).all());
         SearchAccess.requirePermission(call, definition, false);
         store(call, definition);
         Objects.requireNonNull(SearchAccess.indexes(call)).created(name);
@@ -114,9 +114,6 @@ public final class IndexCommands {
 
     /** Whether a request of FT.DROPINDEX also deletes the keys. */
     public static boolean dropsKeys(Request request) {
-        if (request.count() > 3) {
-            throw new CommandException("ERR wrong number of arguments for 'FT.DROPINDEX' command");
-        }
         return request.count() > 2 && request.is(2, "DD");
     }
 

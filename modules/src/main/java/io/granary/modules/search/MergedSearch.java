@@ -52,7 +52,6 @@ public final class MergedSearch {
     }
 
     public void write(ReplyWriter reply, AllShards shards) {
-        options.requireFormat(reply, definition);
         Paging.write(reply, Paging.isDeep(options.offset, options.rows), () -> inOneRound(reply, shards), () -> inTwoRounds(reply, shards));
     }
 

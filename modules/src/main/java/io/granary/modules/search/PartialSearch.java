@@ -20,6 +20,7 @@ public final class PartialSearch {
      */
     public static void run(SlotCall call, Index index, SlotSet slots) {
         SearchOptions options = SearchOptions.parse(Words.of(call.request(), 3));
+        options.expandOnlyIf(options.sendsArrays);
         options.rows += options.offset;
         options.offset = 0;
         new SearchCommand(call, index, options, slots).run(null);

@@ -47,7 +47,7 @@ abstract class RowsReply<R> {
             reply.status("attributes");
             reply.array(0);
             reply.status("format");
-            reply.status(options.expands ? "EXPAND" : "STRING");
+            reply.status(options.namesExpand ? "EXPAND" : "STRING");
             reply.status("results");
             long mark = reply.buffer().mark();
             reply.arrayBefore(mark, each(rows, this::map));

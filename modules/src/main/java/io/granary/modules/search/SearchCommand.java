@@ -92,7 +92,7 @@ public final class SearchCommand {
         Index index = index(call, text, progress);
         SearchOptions options = SearchOptions.parse(Words.of(call.request(), text + 1));
         options.limitRows(call.settings().search());
-        options.requireFormat(call.reply(), index.definition());
+        options.expandOnlyIf(call.reply().resp3() && index.definition().json());
         new SearchCommand(call, index, options, text).run(progress);
     }
 
@@ -182,7 +182,7 @@ public final class SearchCommand {
     ParsedQuery parse(String query) {
         WordOptions words = new WordOptions(
                 options.keepsStopWords ? _ -> false : index.stopWords(), options.verbatim, options.inFields,
-                options.slop < 0 ? null : options.slop, options.inOrder);
+                options.slop < 0 ? null : options.slop, options.inOrder, index.definition()::indexesEmpty);
         ParsedQuery parsed = QueryParser.parse(query, options.parameters, options.dialect(call.settings().search()), words);
         Query filter = options.scoresTags ? parsed.filter() : withoutTagScores(parsed.filter());
         return new ParsedQuery(filtered(filter), parsed.nearest(), matching());

@@ -69,7 +69,7 @@ final class SearchOptions {
     boolean scoresTags = true;
 
     /** See {@link ShardOptions#ARRAYS}. */
-    private boolean sendsArrays;
+    boolean sendsArrays;
     /** 0 for no limit. */
     int timeoutMs = NOT_GIVEN;
 
@@ -77,6 +77,8 @@ final class SearchOptions {
     Deadline deadline = Deadline.NONE;
     boolean timedOut;
     boolean expands;
+    /** Whether FT.SEARCH has FORMAT EXPAND. Its reply says so even if the values stay texts. */
+    boolean namesExpand;
     final Excerpts excerpts = new Excerpts();
 
     /** Parses what follows the query. */
@@ -88,9 +90,6 @@ final class SearchOptions {
             if (!options.takeFlag(words) && !options.takeFilter(words) && !options.takeOfReply(words) && !options.takeOfQuery(words)) {
                 throw unknown(words, position, "FT.SEARCH", "ADDSCORES");
             }
-        }
-        if (options.explainsScore && !options.withScores) {
-            throw new CommandException("EXPLAINSCORE must be accompanied with WITHSCORES");
         }
         return options;
     }
@@ -120,7 +119,12 @@ final class SearchOptions {
         return sendsArrays ? form(SearchSettings.DEFAULT) : JsonForm.FIRST;
     }
 
-    /** Refuses a FORMAT that the reply cannot have. */
+    /** FT.SEARCH returns texts where it cannot expand values. Version 0.3.0 did so, and programs may rely on it. */
+    void expandOnlyIf(boolean isPossible) {
+        expands &= isPossible && dialect(SearchSettings.DEFAULT) >= DIALECT_OF_ARRAYS;
+    }
+
+    /** Refuses a FORMAT that the reply of FT.AGGREGATE cannot have. */
     void requireFormat(ReplyWriter reply, Definition definition) {
         if (expands && !(reply.resp3() && definition.json())) {
             throw new CommandException("EXPAND format is only supported with " + (reply.resp3() ? "JSON" : "RESP3"));
@@ -193,9 +197,6 @@ final class SearchOptions {
             returned = returned(new Words(words.list("RETURN")));
             noContent |= returned.isEmpty();
         } else if (words.take("SORTBY")) {
-            if (sortBy != null) {
-                throw new CommandException("Multiple SORTBY steps are not allowed");
-            }
             String field = words.take("SORTBY", "a field");
             boolean descending = words.take("DESC");
             if (!descending) {
@@ -210,8 +211,11 @@ final class SearchOptions {
             hasLimit = true;
             offset = (int) limit.offset();
             rows = (int) limit.count();
+        } else if (words.take("FORMAT")) {
+            expands = words.take("FORMAT", "STRING or EXPAND").equalsIgnoreCase("EXPAND");
+            namesExpand |= expands;
         } else {
-            return takeFormat(words) || excerpts.take(words);
+            return excerpts.take(words);
         }
         return true;
     }

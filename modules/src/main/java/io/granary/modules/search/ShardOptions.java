@@ -27,16 +27,20 @@ public final class ShardOptions {
         this.upgraded = upgraded;
     }
 
-    /** The options for any request. Refuses one that exceeds a limit. */
-    public List<String> of(Request request) {
+    /**
+     * The options for any request. Refuses one that exceeds a limit.
+     *
+     * @param canExpand whether the client has RESP3 and the index has JSON
+     */
+    public List<String> of(Request request, boolean canExpand) {
         if (request.is(0, "FT.PROFILE")) {
             ProfileOptions profile = ProfileOptions.parse(request);
-            return of(profile.aggregates() ? "FT.AGGREGATE" : "FT.SEARCH", request, profile.text());
+            return of(profile.aggregates() ? "FT.AGGREGATE" : "FT.SEARCH", request, profile.text(), canExpand);
         }
-        return request.count() > SearchCommand.QUERY ? of(SearchText.of(request, 0), request, SearchCommand.QUERY) : List.of();
+        return request.count() > SearchCommand.QUERY ? of(SearchText.of(request, 0), request, SearchCommand.QUERY, canExpand) : List.of();
     }
 
-    private List<String> of(String command, Request request, int text) {
+    private List<String> of(String command, Request request, int text, boolean canExpand) {
         SearchSettings settings = current.get();
         List<String> added = new ArrayList<>();
         switch (command) {
@@ -44,6 +48,10 @@ public final class ShardOptions {
                 SearchOptions options = SearchOptions.parse(Words.of(request, text + 1));
                 if (options.limitRows(settings)) {
                     added.addAll(List.of("LIMIT", Integer.toString(options.offset), Integer.toString(options.rows)));
+                }
+                options.expandOnlyIf(canExpand && upgraded.getAsBoolean());
+                if (options.namesExpand && !options.expands) {
+                    added.addAll(List.of("FORMAT", "STRING"));
                 }
                 addDefaults(options, settings, added);
             }

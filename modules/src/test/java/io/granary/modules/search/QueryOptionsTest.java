@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.modules.WithModules;
-import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
@@ -122,7 +121,7 @@ class QueryOptionsTest {
         finds("philipp", "b a");
         List.of("philipp VERBATIM", "'(philipp|x)=>{$phonetic:false}'", "philipp EXPANDER SBSTEM", "456")
                 .forEach(query -> finds(query, "b"));
-        replies("FT.SEARCH i @u:filip=>{$phonetic:true}", "field does not support phonetics");
+        finds("@u:filip=>{$phonetic:true}", "c");
     }
 
     @Test
@@ -188,7 +187,7 @@ class QueryOptionsTest {
         replies("FT.SEARCH i @n:[9] DIALECT 4", "[1 b [$ [{\"n\":[9]}]]]");
         replies("FT.AGGREGATE i * LOAD 1 n APPLY @n+1 AS m SORTBY 1 @n DIALECT 3", "[2 [n [9] m 10] [n [10,1] m 11]]");
         replies("FT.AGGREGATE i * LOAD 3 $.n[0] AS m SORTBY 1 @m FORMAT STRING", "[2 [m 9] [m 10]]");
-        replies("FT.SEARCH i * FORMAT EXPAND", "EXPAND format is only supported with RESP3");
+        replies("FT.AGGREGATE i * FORMAT EXPAND", "EXPAND format is only supported with RESP3");
         server.resp3(true);
         for (String request : List.of("FT.SEARCH i * RETURN 1 n FORMAT EXPAND", "FT.AGGREGATE i * LOAD 1 n FORMAT EXPAND")) {
             assertThat(CliText.of(send(request))).contains("EXPAND", "1) (integer) 10", "2) (integer) 1");
@@ -207,14 +206,15 @@ class QueryOptionsTest {
     }
 
     @Test
-    void uselessFieldsAreRefusedButStoredOnesStillOpen() {
-        replies("FT.CREATE i SCHEMA '' TAG", "Field name cannot be empty");
-        assertThat(Definition.parse("i", List.of("SCHEMA", "", "TAG", "NOINDEX", "INDEXMISSING")).fields()).hasSize(1);
-        given("FT.CREATE i SCHEMA t TEXT");
-        assertThat(ask("FT.ALTER i SCHEMA ADD g TAG NOINDEX INDEXMISSING")).startsWith("Field cannot be defined with both");
-        replies("FT.SEARCH i * SORTBY t SORTBY t", "Multiple SORTBY steps are not allowed");
-        replies("FT.SEARCH i * EXPLAINSCORE", "EXPLAINSCORE must be accompanied with WITHSCORES");
-        assertThat(ask("FT.DROPINDEX i now DD")).contains("wrong number of arguments");
+    void whatEarlierVersionsAcceptedIsStillAccepted() {
+        given("FT.CREATE i SCHEMA '' TAG x\0y TAG t TEXT g TAG", "FT.ALTER i SCHEMA ADD m TAG NOINDEX INDEXMISSING",
+                "HSET a t pan g us$5,''", "HSET b t pot");
+        finds("* SORTBY g SORTBY t DESC", "b a");
+        List.of("pan EXPLAINSCORE", "'pan @t:$e' PARAMS 2 e ''", "'pan $e' PARAMS 2 e ''", "pan(@t:'')", "@g:{''}", "@g:{*$5}",
+                "pan FORMAT other").forEach(query -> finds(query, "a"));
+        replies("FT.SEARCH i pot FORMAT EXPAND", "[1 b [t pot]]");
+        given("FT.DROPINDEX i DD now");
+        replies("EXISTS a", "0");
     }
 
     @Test
@@ -272,7 +272,7 @@ class QueryOptionsTest {
     void deepQueriesAndRepeatedParametersStayWithinLimits() {
         given("FT.CREATE i SCHEMA t TEXT PHONETIC dm:en g TAG", "HSET a t 'red pan'");
         finds("'" + "(pot|red ".repeat(250) + "pan" + ")".repeat(250) + "=>{$phonetic:false}' SLOP 3 SCORER DISMAX", "a");
-        assertThat(ask("FT.SEARCH i @g:{$p" + "|$p".repeat(50) + "} PARAMS 2 p " + "x".repeat(100_000))).startsWith("Query uses more than");
+        finds("@g:{$p" + "|$p".repeat(50) + "} PARAMS 2 p " + "x".repeat(100_000), "");
     }
 
     @Test

@@ -163,7 +163,11 @@ final class ConfigReader {
                 assign(setting, option ? spelledAsYesOrNo(setting, values) : values);
             }
         } catch (BadValueException refused) {
-            throw ConfigFileException.badLine(number, line, refused.getMessage(), source.place(number) + cause(setting, name));
+            if (!name.startsWith("search-") || setting == null || values.isEmpty()) {
+                throw ConfigFileException.badLine(number, line, refused.getMessage(), source.place(number) + cause(setting, name));
+            }
+            // version 0.3.0 started with any value of these directives
+            configuration.noteWithoutEffect("the invalid value of " + name);
         }
     }
 

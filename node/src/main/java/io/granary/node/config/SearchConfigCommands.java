@@ -1,7 +1,6 @@
 package io.granary.node.config;
 
 import static io.granary.slots.command.CommandFlag.ADMIN;
-import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -16,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** FT.CONFIG: the {@link SearchDirectives} under the names of Redis's search module 2. */
 public final class SearchConfigCommands {
@@ -25,15 +25,26 @@ public final class SearchConfigCommands {
             "MAXPREFIXEXPANSIONS", SearchDirectives.EXPANSIONS, "MAXSEARCHRESULTS", SearchDirectives.SEARCH_ROWS,
             "MAXAGGREGATERESULTS", SearchDirectives.AGGREGATE_ROWS);
 
+    /** Version 0.3.0 accepted these values from any caller, without an effect. */
+    private static final Map<String, String> DEFAULTS_OF_REDIS = Map.of(
+            "TIMEOUT", "500", "ON_TIMEOUT", "return", "MINPREFIX", "2", "MAXEXPANSIONS", "200", "DEFAULT_DIALECT", "1");
+
     /** How FT.CONFIG shows the value -1. */
     private static final String UNLIMITED = "unlimited";
 
     private final Configuration configuration;
     private final ConfigCommands.Change change;
+    private final Predicate<SlotCall> mayChange;
 
-    public SearchConfigCommands(Configuration configuration, ConfigCommands.Change change) {
+    /**
+     * The commands over a configuration.
+     *
+     * @param mayChange whether the caller could run CONFIG SET instead
+     */
+    public SearchConfigCommands(Configuration configuration, ConfigCommands.Change change, Predicate<SlotCall> mayChange) {
         this.configuration = configuration;
         this.change = change;
+        this.mayChange = mayChange;
     }
 
     public List<Command<SlotCall>> table() {
@@ -44,7 +55,7 @@ public final class SearchConfigCommands {
                         .flags(ADMIN),
                 Command.<SlotCall>of("FT.CONFIG SET", "option:string value:string", this::set)
                         .doc("1.0.0", "O(1)", "Sets a search option.")
-                        .flags(ADMIN, NOSCRIPT));
+                        .flags(ADMIN));
     }
 
     private static String option(SlotCall call) {
@@ -76,9 +87,15 @@ public final class SearchConfigCommands {
         if (directive == null) {
             throw new CommandException("Invalid option");
         }
-        String value = call.request().toText(3);
+        String given = call.request().toText(3);
+        String value = given.equals(UNLIMITED) ? "-1" : given;
         try {
-            change.set(call, List.of(directive, value.equals(UNLIMITED) ? "-1" : value));
+            if (mayChange.test(call)) {
+                change.set(call, List.of(directive, value));
+            } else if (!value.equalsIgnoreCase(configuration.rawValue(directive))
+                    && !value.equalsIgnoreCase(DEFAULTS_OF_REDIS.get(option(call)))) {
+                throw new CommandException("Not modifiable at runtime");
+            }
         } catch (BadValueException refused) {
             throw Errors.err(Objects.requireNonNull(refused.getMessage()));
         }

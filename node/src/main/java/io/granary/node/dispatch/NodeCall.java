@@ -182,7 +182,7 @@ public class NodeCall extends SlotCall {
         return answers == null;
     }
 
-    boolean isOfScript() {
+    public boolean isOfScript() {
         return ofScript;
     }
 

@@ -235,6 +235,12 @@ class ConfigReaderTest {
     }
 
     @Test
+    void anInvalidSettingOfSearchIsLeftOut() throws Exception {
+        assertThat(read("search-timeout 5 s", "search-min-prefix 0", "search-default-dialect 2").withoutEffect())
+                .containsExactly("the invalid value of search-timeout", "the invalid value of search-min-prefix");
+    }
+
+    @Test
     void theReportOfABadLineIsThatOfRedis() {
         assertThatThrownBy(() -> read("# x", "", "port 70000 ")).isInstanceOfSatisfying(ConfigFileException.class, refused ->
                 assertThat(refused.report("7.4.1")).isEqualTo("""

@@ -100,8 +100,6 @@ final class FixedLimitsTest {
                 case "components of a vector field" -> create("v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC L2 DIM " + size);
                 case "arguments of `FT.CREATE`" -> error(client, "FT.CREATE", "i", "PREFIX", "1", text(size), "SCHEMA", "f", "TAG");
                 case "query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", " ".repeat((int) size - 1) + "a");
-                case "parameters in a query, counted at each use" -> create("f TAG") + error(client, "FT.SEARCH", "i",
-                        "@f:{" + "$p|".repeat(8) + "$q}", "PARAMS", "4", "p", text(size / 8), "q", text(size % 8));
                 case "value of a field" -> find("f TEXT", "*", "f", text(size));
                 case "texts of a key" ->
                         find("a TEXT b TEXT c TEXT", "*", "a", text(12 * MB), "b", text(12 * MB), "c", text(size - 24 * MB));

@@ -223,7 +223,7 @@ public final class QueryParser {
             requireNewDialect();
             return RangeParser.comparison(names.getFirst(), text);
         }
-        return text.next() == '{' ? TagParser.tags(names.getFirst(), text) : range(names.getFirst());
+        return text.next() == '{' ? TagParser.tags(names.getFirst(), text, options.indexesEmpty().test(names)) : range(names.getFirst());
     }
 
     private Query range(String field) {

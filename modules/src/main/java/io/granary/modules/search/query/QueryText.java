@@ -1,6 +1,7 @@
 package io.granary.modules.search.query;
 
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import java.util.Map;
 
 /**
@@ -27,8 +28,8 @@ final class QueryText {
     /** The most words, tags and numbers of a query. Each needs memory in the heap. */
     static final int WORDS_MAX = 1 << 16;
 
-    /** The most bytes of the parameters in a query. Each use counts, because it may need a copy. */
-    private static final int PARAMETER_BYTES_MAX = 4 << 20;
+    /** With more bytes of parameters, a query asks for room in the heap. Each use counts, because it may need a copy. */
+    private static final int FEW_PARAMETER_BYTES = 4 << 20;
 
     /** Marks after numbers and other values. */
     private static final String VALUE_ENDS = " \t\n\u000b\f\r,;()[]{}|";
@@ -37,7 +38,7 @@ final class QueryText {
     private final Map<String, String> parameters;
     private int at;
     private int words;
-    private int parameterBytes;
+    private long parameterBytes;
 
     /** The last word, which errors repeat. */
     private int wordStart;
@@ -272,8 +273,8 @@ final class QueryText {
 
     private String counted(String parameter) {
         parameterBytes += parameter.length();
-        if (parameterBytes > PARAMETER_BYTES_MAX) {
-            throw new CommandException("Query uses more than " + PARAMETER_BYTES_MAX + " bytes of parameters");
+        if (parameterBytes > FEW_PARAMETER_BYTES) {
+            HeapRoom.require(parameterBytes);
         }
         return parameter;
     }

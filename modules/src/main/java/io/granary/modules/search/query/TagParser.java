@@ -14,25 +14,25 @@ final class TagParser {
     private TagParser() {}
 
     /** The tags between braces, of which the first one comes next. */
-    static Query tags(String field, QueryText text) {
+    static Query tags(String field, QueryText text, boolean indexesEmpty) {
         List<Term> tags = new ArrayList<>();
         do {
             text.skip(1);
             text.skipSpaces();
-            tags.add(tag(text));
+            tags.add(tag(text, indexesEmpty));
             text.skipSpaces();
         } while (text.next() == '|');
         text.expect("}");
         return new Query.Tags(field, List.copyOf(tags));
     }
 
-    private static Term tag(QueryText text) {
+    private static Term tag(QueryText text, boolean indexesEmpty) {
         if (text.isAtWildcard()) {
             return new Term.Wildcard(text.wildcard());
         }
         boolean anyBeginning = text.accept("*");
-        boolean isParameter = text.next() == '$';
-        String tag = text.next() == '"' || text.isAtEmptyText() ? text.quoted() : unquoted(text);
+        boolean isParameter = anyBeginning ? text.isAtKnownParameter() : text.next() == '$';
+        String tag = text.next() == '"' || indexesEmpty && text.isAtEmptyText() ? text.quoted() : unquoted(text, isParameter);
         if (text.accept("*")) {
             return anyBeginning ? new Term.Contains(tag) : new Term.Prefix(tag);
         }
@@ -41,9 +41,9 @@ final class TagParser {
     }
 
     /** Words and parameters. After the first word, a dollar sign is an ordinary mark unless a parameter has the name. */
-    private static String unquoted(QueryText text) {
+    private static String unquoted(QueryText text, boolean beginsWithParameter) {
         int start = text.position();
-        StringBuilder tag = new StringBuilder(text.next() == '$' ? text.parameter() : "");
+        StringBuilder tag = new StringBuilder(beginsWithParameter ? text.parameter() : "");
         String words = ENDS.indexOf(text.next()) < 0 ? text.until(ENDS) : "";
         while (text.next() == '$') {
             tag.append(words);

@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param fields     the names of the TEXT fields that count; null for all
  * @param slop       how many other words may stand between the words; null if this does not matter
  * @param inOrder    whether the words must have the order of the query
+ * @param indexesEmpty whether one of some fields has INDEXEMPTY; null stands for all TEXT fields
  */
 public record WordOptions(
-        Predicate<String> isStopWord, boolean verbatim, @Nullable List<String> fields, @Nullable Integer slop, boolean inOrder) {
+        Predicate<String> isStopWord, boolean verbatim, @Nullable List<String> fields, @Nullable Integer slop, boolean inOrder,
+        Predicate<@Nullable List<String>> indexesEmpty) {
 
     /** The options of a command without any. */
     public static WordOptions of(Predicate<String> isStopWord) {
-        return new WordOptions(isStopWord, false, null, null, false);
+        return new WordOptions(isStopWord, false, null, null, false, _ -> false);
     }
 }

@@ -85,19 +85,21 @@ final class WordParser {
     /** A phrase, or the beginning of a word: {@code "e-ma"*}. */
     private Query quoted() {
         int start = text.position();
+        boolean hasApostrophes = text.isAtEmptyText();
         String quoted = text.quoted();
         if (text.next() == '*' && !Character.isLetterOrDigit(text.next(1))) {
             text.skip(1);
             return word(new Term.Prefix(quoted));
-        } else if (quoted.isEmpty()) {
+        } else if (hasApostrophes) {
             return emptyText();
         }
         text.returnTo(start);
         return phrase();
     }
 
+    /** An empty parameter or two apostrophes. They are dropped like a stop word unless a field has INDEXEMPTY. */
     private Query emptyText() {
-        return new Query.Phrase(fields, List.of(), 0, true);
+        return options.indexesEmpty().test(fields) ? new Query.Phrase(fields, List.of(), 0, true) : new Query.None();
     }
 
     /** The words between quotes. Other marks only separate them there. */

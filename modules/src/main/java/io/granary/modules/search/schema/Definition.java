@@ -139,13 +139,6 @@ public record Definition(
                 draft.scoreField, draft.payloadField, draft.options, draft.stopWords, draft.idleSecondsMax, checked(fields));
     }
 
-    /** As {@link #parse}, for an index that a client creates. */
-    public static Definition parseNew(String name, List<String> arguments) {
-        Definition definition = parse(name, arguments);
-        definition.fields.forEach(Field::requireUseful);
-        return definition;
-    }
-
     /** The level that a node needs to read this definition. */
     public FeatureLevel level() {
         boolean isNew = arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
@@ -164,9 +157,7 @@ public record Definition(
         }
         List<String> all = new ArrayList<>(arguments);
         all.addAll(request.rest());
-        Definition altered = parse(name, all);
-        altered.fields.stream().skip(fields.size()).forEach(Field::requireUseful);
-        return altered;
+        return parse(name, all);
     }
 
     private static List<Field> checked(List<Field> fields) {
@@ -232,6 +223,12 @@ public record Definition(
             }
         }
         return null;
+    }
+
+    /** Whether one of these fields has INDEXEMPTY; for null, one of the TEXT fields. */
+    public boolean indexesEmpty(@Nullable List<String> names) {
+        return fields.stream().filter(field -> field.is(Field.Flag.INDEXEMPTY))
+                .anyMatch(field -> names == null ? field.type() == FieldType.TEXT : names.contains(field.name()));
     }
 
     /** Whether a field of a key has a meaning for the index alone, so that replies leave it out. */

@@ -51,17 +51,6 @@ public record Field(
         return flags.contains(flag);
     }
 
-    /** Refuses a new field that no query could use. Stored definitions may have one. */
-    void requireUseful() {
-        if (name.isEmpty()) {
-            throw new CommandException("Field name cannot be empty");
-        } else if (name.indexOf(0) >= 0 || source.indexOf(0) >= 0) {
-            throw new CommandException("Field " + (name.indexOf(0) >= 0 ? "name" : "path") + " cannot contain null bytes");
-        } else if (is(Flag.NOINDEX) && is(Flag.INDEXMISSING)) {
-            throw new CommandException("Field cannot be defined with both `NOINDEX` and `INDEXMISSING` `" + name + "`");
-        }
-    }
-
     /** Parses {@code source [AS name] TYPE [option ...]}. */
     static Field parse(Words words, boolean json) {
         String source = words.take("SCHEMA", "a field");

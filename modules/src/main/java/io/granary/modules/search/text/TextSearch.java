@@ -162,9 +162,7 @@ public final class TextSearch {
             }
         }
         BitSet sounding = fields.with(TextField::phonetic, counting);
-        if (sounding.isEmpty() && query.phonetic() != null) {
-            throw new CommandException("field does not support phonetics");
-        } else if (!sounding.isEmpty() && !query.verbatim() && !Boolean.FALSE.equals(query.phonetic()) && options.expands("PHONETIC")) {
+        if (!sounding.isEmpty() && !query.verbatim() && !Boolean.FALSE.equals(query.phonetic()) && options.expands("PHONETIC")) {
             String code = vocabulary.sounds().of(word);
             add(groups, SOUND + code, vocabulary.sounds().with(code).filter(vocabulary::isUsed), sounding);
         }

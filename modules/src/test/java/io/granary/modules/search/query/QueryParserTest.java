@@ -176,7 +176,7 @@ class QueryParserTest {
 
     @Test
     void aCommandMayLimitAllWords() {
-        WordOptions options = new WordOptions(_ -> false, true, List.of("t", "u"), 3, false);
+        WordOptions options = new WordOptions(_ -> false, true, List.of("t", "u"), 3, false, _ -> false);
         assertEquals(new Phrase(List.of("t", "u"), List.of(verbatim("a", "t", "u"), verbatim("b", "t", "u")), 3, false),
                 QueryParser.parse("a b", Map.of(), 2, options).filter());
         assertEquals(verbatim("a", "u"), QueryParser.parse("@u|x:a", Map.of(), 2, options).filter());

@@ -134,7 +134,10 @@ final class ClusterSearch implements ClusterIndexes {
             case "ft.dictadd" -> dictionaries.add(copy);
             case "ft.dictdel" -> dictionaries.delete(copy);
             case "ft.dictdump" -> dictionaries.dump(copy);
-            default -> of(command.fullName(), definition(copy, command, rights), search.with(options.of(copy)), rights);
+            default -> {
+                Definition definition = definition(copy, command, rights);
+                yield of(command.fullName(), definition, search.with(options.of(copy, session.resp3() && definition.json())), rights);
+            }
         };
         replies.answer(session, WAITING.contains(command.fullName()) ? 0 : CHANGE_TIMEOUT_MS, work);
     }

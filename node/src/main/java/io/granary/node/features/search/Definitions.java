@@ -48,7 +48,7 @@ final class Definitions {
     }
 
     private static Definition parse(Request request) {
-        return Definition.parseNew(ClusterSearch.text(request, 1), Words.of(request, 2).all());
+        return Definition.parse(ClusterSearch.text(request, 1), Words.of(request, 2).all());
     }
 
     static void require(KeyRights rights, Definition definition, boolean written) {

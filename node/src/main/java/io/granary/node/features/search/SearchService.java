@@ -30,10 +30,10 @@ import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,13 +57,13 @@ public final class SearchService implements NodeFeature {
      * Creates the service.
      *
      * @param deleting makes what deletes keys
-     * @param isOlder whether a node has a version before 0.4.0
+     * @param older for each node that this one has heard, whether it has a version before 0.4.0
      */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
             BooleanSupplier linked, NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator,
             Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults,
-            LinkFile links, Supplier<SearchSettings> settings, Predicate<NodeId> isOlder) {
+            LinkFile links, Supplier<SearchSettings> settings, Supplier<Map<NodeId, Boolean>> older) {
         this.definitions = definitions;
         this.deleting = deleting;
         this.reads = reads;
@@ -71,7 +71,7 @@ public final class SearchService implements NodeFeature {
         local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings);
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
-        BooleanSupplier upgraded = () -> Objects.requireNonNull(view.get()).nodes().stream().noneMatch(node -> isOlder.test(node.id()));
+        BooleanSupplier upgraded = () -> isUpgraded(Objects.requireNonNull(view.get()), older.get());
         Definitions changes = new Definitions(definitions, keyspace, upgraded);
         Shards shards = new Shards(view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
@@ -84,6 +84,12 @@ public final class SearchService implements NodeFeature {
                 changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators,
                 new ShardOptions(settings, upgraded));
         forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock, faults.threads());
+    }
+
+    /** After a restart, a search may ask an owner of slots whose version is not known yet. It counts as an older one. */
+    private static boolean isUpgraded(ClusterView view, Map<NodeId, Boolean> older) {
+        return view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()))
+                .noneMatch(node -> older.getOrDefault(node.id(), !view.ownedBy(node).isEmpty()));
     }
 
     /** Begins to index the keys of this node. */

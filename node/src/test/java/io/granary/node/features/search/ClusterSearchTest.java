@@ -484,6 +484,7 @@ class ClusterSearchTest {
                 same((request + form).split(" ", -1));
             }
         }
+        same("FT.SEARCH pans * SORTBY n FORMAT EXPAND DIALECT 2".split(" ", -1));
         both("DEL", "pan:old");
         both("FT.DROPINDEX", "pans", "DD");
     }
