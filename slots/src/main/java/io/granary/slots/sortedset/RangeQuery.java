@@ -3,6 +3,7 @@ package io.granary.slots.sortedset;
 import io.granary.resp.Request;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.sortedset.MemberRange.Ranks;
 
 /** The arguments of ZRANGE and similar commands: a range of members, the order, and the part of the range to return. */
@@ -111,8 +112,11 @@ final class RangeQuery {
         if (by == By.RANK) {
             return set.cursor(descending ? set.size() - 1 - ranks.from() : ranks.from(), ranks.count(), descending);
         }
-        long first = descending ? ranks.end() - 1 - offset : ranks.from() + offset;
-        if (offset < 0 || offset >= ranks.count()) {
+        // Redis 7.4 counts a negative offset from the other end of a skiplist. ZRANGESTORE still does so, because files contain it.
+        boolean fromOtherEnd = offset < 0 && source > 1 && set.encoding() != Encoding.LISTPACK;
+        long skipped = fromOtherEnd ? ranks.count() + offset : offset;
+        long first = descending ? ranks.end() - 1 - skipped : ranks.from() + skipped;
+        if (skipped < 0 || skipped >= ranks.count()) {
             return set.cursor(0, 0, descending);
         }
         long following = descending ? first - ranks.from() + 1 : ranks.end() - first;
