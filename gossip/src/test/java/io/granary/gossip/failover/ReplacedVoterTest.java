@@ -40,7 +40,8 @@ final class ReplacedVoterTest {
         assertThat(source.answer).isNull();
 
         hood.heal();
-        hood.pass(100);
+        // the source repeats its question after as much time as it has already waited
+        hood.pass(300);
         assertThat(source.answer.text()).isEqualTo("OK");
     }
 

@@ -35,6 +35,8 @@ public final class RecordPrefetch {
     private final long[] places;
     private int count;
     private long touched;
+    @SuppressWarnings("unused") // it keeps the compiler from removing the reads
+    private long touchedOfStores;
 
     /** @param keysMax the most keys between two calls of {@link #run} */
     public RecordPrefetch(Keyspace keyspace, int keysMax) {
@@ -70,7 +72,7 @@ public final class RecordPrefetch {
             sum += store.table.position(1) + store.marks.current() + (store.clients().watched() == null ? 0 : 1)
                     + (store.notes().hasLimits() ? 1 : 0);
         }
-        touched += sum;
+        touchedOfStores = sum;
     }
 
     private void findBuckets() {
