@@ -53,7 +53,7 @@ class BacklogTest {
         ReplyGate gate = new ReplyGate(lease);
         history.onDropped(gate::dataReplaced);
         Backlog backlog = new Backlog(
-                history, new ReplicaLinks(clock), new ReplicaSettings(Configuration.of("--repl-backlog-ttl", "1")), keyspace,
+                history, new ReplicaLinks(clock), new ReplicaSettings(Configuration.of("--repl-backlog-ttl", "1"), () -> 0), keyspace,
                 new NodeCondition(), () -> "2".repeat(40), clock, NodeLog.silent());
         backlog.prepare();
         int term = lease.term();
