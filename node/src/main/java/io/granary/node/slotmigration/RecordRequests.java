@@ -51,20 +51,7 @@ final class RecordRequests {
         blocks.add(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "KEYS", Integer.toString(ofSlot), Long.toString(keys)));
     }
 
-    /** Adds a record. The value lies in {@code memory} after the key. */
-    void add(
-            int ofDatabase, int ofSlot, byte part, long expiryMs, int use, MemorySegment memory, long key, int keyLength, int length) {
-        int bytes = PackedRecords.HEAD_BYTES + keyLength + length;
-        if (begins(ofDatabase, ofSlot, bytes)) {
-            PackedRecords.head(blocks.segment(), at, part, keyLength, length, expiryMs, use);
-            Layouts.copy(memory, key, blocks.segment(), (long) at + PackedRecords.HEAD_BYTES, keyLength + length);
-            at += bytes;
-        } else {
-            addLong(part, expiryMs, use, memory, key, keyLength, memory, key + keyLength, length);
-        }
-    }
-
-    /** Adds a record, or a part of one, whose value lies anywhere. */
+    /** Adds a record, or a part of one. */
     void add(
             int ofDatabase, int ofSlot, byte part, long expiryMs, int use, MemorySegment memory, long key, int keyLength,
             MemorySegment valueMemory, long value, int length) {

@@ -165,7 +165,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
                     known.segment(), 0, (int) known.length());
         } else {
             records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
-                    length);
+                    store.memory(), store.valueOffset(record), length);
         }
         notes(database, notes.isBlessed(record), notes.limitNumber(record), store.memory(), store.keyOffset(record),
                 store.keyLength(record));
