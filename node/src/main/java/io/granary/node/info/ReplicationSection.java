@@ -25,7 +25,7 @@ public final class ReplicationSection implements InfoSection {
     private final LongSetting backlogBytes;
     private final boolean standalone;
 
-    /** @param standalone whether clients of a standalone port read the section. No replica serves them, so it names none */
+    /** @param standalone whether clients of a standalone port read the section. They must not take the replicas for theirs */
     public ReplicationSection(
             Replication replication, Replicas replicas, PlannedFailover failover, LongSetting backlogBytes, boolean standalone) {
         this.replication = replication;
@@ -56,10 +56,8 @@ public final class ReplicationSection implements InfoSection {
         if (replicas.quorum().isActive()) {
             out.field("write_quorum_replicas", replicas.quorum().counted());
         }
-        if (!standalone) {
-            replicas(out);
-            tooSlow(out);
-        }
+        replicas(out);
+        tooSlow(out);
         history(out);
         out.field("repl_buffer_limit", replicas.outputLimit().hard())
                 .field("repl_throttled_ms", replicas.counts().throttledMs());
@@ -103,7 +101,7 @@ public final class ReplicationSection implements InfoSection {
     private void replicas(InfoWriter out) {
         int index = 0;
         for (ReplicaLink link : replicas.links()) {
-            out.parts("slave" + index++, Part.of("ip", link.address()), Part.of("port", link.port()),
+            out.parts((standalone ? "owner_copy" : "slave") + index++, Part.of("ip", link.address()), Part.of("port", link.port()),
                     Part.of("state", link.phase().text()), Part.of("offset", link.ackedOffset()),
                     Part.of("lag", link.lagSeconds()));
         }

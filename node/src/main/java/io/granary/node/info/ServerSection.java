@@ -97,13 +97,14 @@ public final class ServerSection implements InfoSection {
     private void listeners(InfoWriter out) {
         String addresses = configuration.text("bind").value().lines().flatMap(line -> Stream.of(line.split(" ")))
                 .map(address -> "bind=" + address + ",").collect(Collectors.joining());
-        long port = port("port");
-        long tlsPort = port("tls-port");
+        // always the ports of the node: tools recognize a standalone port because it is not among them
+        long port = configuration.number("port").value();
+        long tlsPort = configuration.number("tls-port").value();
         String unixSocket = configuration.text("unixsocket").value();
         if (port != 0) {
             out.field("listener0", "name=tcp," + addresses + "port=" + port);
         }
-        if (server < 0 && !unixSocket.isEmpty()) {
+        if (!unixSocket.isEmpty()) {
             out.field("listener1", "name=unix,bind=" + unixSocket);
         }
         if (tlsPort != 0) {

@@ -73,14 +73,13 @@ class StandalonePortTest {
     }
 
     @Test
-    void theServerNamesNoPortOfTheCluster() {
+    void theServerNamesNoReplicaThatClientsWouldRead() {
         try (EmbeddedCluster shard = EmbeddedCluster.startWithReplicas(1, 1); Connection node = Connection.raw(shard.node(0).port())) {
             int port = StandalonePorts.open(shard.node(0));
             await().until(() -> node.ask("ROLE").items().get(2).items().size() == 1);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.ask("ROLE").items().get(2).items()).isEmpty();
-                assertThat(client.ask("INFO").text()).contains("connected_slaves:0", "tcp_port:" + port)
-                        .doesNotContain("port=" + shard.node(0).port(), "port=" + shard.node(1).port());
+                assertThat(client.ask("INFO").text()).contains("connected_slaves:0", "tcp_port:" + port).doesNotContain("slave0");
             }
             assertThat(node.ask("INFO").text()).contains("connected_slaves:1", "port=" + shard.node(1).port());
         }

@@ -84,8 +84,10 @@ public final class ServerReport {
             entries.addFirst(entry(primary, false, null));
             return entries;
         }
-        for (int i = 0; i < REPLICAS_MAX && !info.text("slave" + i).isEmpty(); i++) {
-            InfoText replica = info.parts("slave" + i);
+        // a standalone port has another name for them, because its clients cannot read there
+        String field = info.text("owner_copy0").isEmpty() ? "slave" : "owner_copy";
+        for (int i = 0; i < REPLICAS_MAX && !info.text(field + i).isEmpty(); i++) {
+            InfoText replica = info.parts(field + i);
             if (replica.number("port") > 0) {
                 entries.add(entry(new Address(replica.text("ip"), (int) replica.number("port")), false, address));
             }

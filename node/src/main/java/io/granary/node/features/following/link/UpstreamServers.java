@@ -308,7 +308,7 @@ final class UpstreamServers implements AutoCloseable {
 
     /** The replicas that INFO of a server lists. */
     static List<Server> replicas(Map<String, String> facts) {
-        return facts.entrySet().stream().filter(fact -> fact.getKey().matches("slave\\d+"))
+        return facts.entrySet().stream().filter(fact -> fact.getKey().matches("(slave|owner_copy)\\d+"))
                 .map(fact -> Server.of(field(fact.getValue(), "ip"), field(fact.getValue(), "port"))).filter(Objects::nonNull).toList();
     }
 
