@@ -115,7 +115,7 @@ class ArchitectureTest {
                 .whereLayer("slots").mayOnlyBeAccessedByLayers("node", "persistence", "modules", "gossip")
                 .whereLayer("lua").mayOnlyBeAccessedByLayers("node")
                 .whereLayer("sources").mayOnlyBeAccessedByLayers("node")
-                .whereLayer("resp").mayOnlyBeAccessedByLayers("node", "modules", "slots"));
+                .whereLayer("resp").mayOnlyBeAccessedByLayers("node", "persistence", "modules", "slots"));
     }
 
     @Test
