@@ -3,6 +3,7 @@ package io.granary.tools.docs;
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ class OperationsTest {
     private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in")
             .map(name -> REPOSITORY.resolve("docs/operating").resolve(name + ".md")).toList();
     private static final int STORIES_AT_ONCE = 3;
+    private static final int REPORT_LINES = 30;
     private static final List<String> TOOLS = List.of("bash", "curl", "setsid", "openssl", "redis-cli", "redis-server");
 
     @TempDir
@@ -71,7 +73,21 @@ class OperationsTest {
                     case Story.Event event -> throw new AssertionError("this test cannot cause " + event);
                 }
             }
+        } catch (AssertionError failure) {
+            throw new AssertionError(failure.getMessage() + bugReports(place), failure);
         }
         return null;
+    }
+
+    /** The logs of the nodes are deleted after the test. */
+    private static String bugReports(Path place) throws IOException {
+        StringBuilder reports = new StringBuilder();
+        try (Stream<Path> files = Files.walk(place)) {
+            for (Path log : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+                Files.readAllLines(log, StandardCharsets.ISO_8859_1).stream().dropWhile(line -> !line.contains("internal fault"))
+                        .limit(REPORT_LINES).forEach(line -> reports.append('\n').append(line));
+            }
+        }
+        return reports.toString();
     }
 }
