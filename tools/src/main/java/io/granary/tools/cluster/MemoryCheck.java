@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import com.google.common.collect.Lists;
 import io.granary.node.config.MemoryGroupList;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.IntegerFrame;
@@ -39,9 +40,12 @@ public final class MemoryCheck {
     private static final String NO_ROOM = "the keys do not fit into the memory of their targets";
     private static final String CONTINUES = "; the same command continues when there is room";
 
-    /** The buffers of a request count towards {@code maxmemory}, too. They take about as much as the request, within these bounds. */
+    /** The buffers of a request count towards {@code maxmemory}, too. They take up to this multiple of its keys, within these bounds. */
+    private static final int BUFFER_FACTOR = 4;
     private static final long BUFFER_BYTES_MIN = 32 << 10;
     private static final long BUFFER_BYTES_MAX = 1 << 20;
+    /** A nearly full target is asked for so many sizes at once, because a longer pipeline would need a larger buffer. */
+    private static final int SIZES_AT_ONCE = 64;
 
     /** A key is taken to replace itself unless its estimate is higher than this multiple of the present key. */
     private static final int SAME_KEY_FACTOR = 2;
@@ -212,13 +216,16 @@ public final class MemoryCheck {
     private List<String> lacks(Demand batch, List<MemoryLimit> now) {
         return now.stream().filter(limit -> {
             long bytes = batch.bytesFor(limit);
-            return bytes > 0 && bytes + Math.clamp(bytes, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX) > limit.bytesUntilLimit();
+            return bytes > 0 && bytes + Math.clamp(BUFFER_FACTOR * bytes, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX) > limit.bytesUntilLimit();
         }).map(limit -> limit.lack(batch.bytesFor(limit), cluster)).toList();
     }
 
     /** The sizes without those of the keys that the target has with the same names. */
     private static List<Long> growth(List<byte[]> keys, List<Long> sizes, Connection target) throws IOException {
-        List<Frame> replies = target.callAll(keys.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList());
+        List<Frame> replies = new ArrayList<>();
+        for (List<byte[]> some : Lists.partition(keys, SIZES_AT_ONCE)) {
+            replies.addAll(target.callAll(some.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList()));
+        }
         return IntStream.range(0, keys.size()).mapToObj(i -> {
             long present = replies.get(i) instanceof IntegerFrame(long bytes) ? bytes : 0;
             return sizes.get(i) <= SAME_KEY_FACTOR * present ? 0 : sizes.get(i) - present;
