@@ -1,5 +1,6 @@
 package io.granary.node.metrics;
 
+import java.lang.invoke.VarHandle;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -57,6 +58,7 @@ public final class LoopStatistics {
         LatencyHistogram histogram = histograms[command];
         if (histogram == null) {
             histogram = new LatencyHistogram();
+            VarHandle.releaseFence();
             histograms[command] = histogram;
         }
         histogram.record(elapsedNanos);
