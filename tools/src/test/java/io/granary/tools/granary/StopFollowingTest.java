@@ -138,8 +138,9 @@ class StopFollowingTest {
             OneRequest.ask(large.node(3), "CLUSTER", "FAILOVER");
 
             String cause = "the old server still refuses writes, because " + large.node(4).address() + " may have taken over";
-            String line = await().until(() -> Run.of("status", next).out().lines().filter(each -> each.contains(cause)).findFirst(),
-                    Optional::isPresent).orElseThrow();
+            // the former runner may report the same until it has handed over
+            String line = await().until(() -> Run.of("status", next).out().lines()
+                    .filter(each -> each.contains(cause) && each.contains(next + " cannot")).findFirst(), Optional::isPresent).orElseThrow();
             assertThat(line).contains("cannot undo a take-over from " + old).doesNotContain("--stop");
             assertThat(Run.expecting(ExitCode.UNHEALTHY, "following", next).err()).contains(cause, "repeat granary take-over");
 
