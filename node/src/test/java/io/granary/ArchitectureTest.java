@@ -28,7 +28,6 @@ import io.granary.modules.DataCommands;
 import io.granary.modules.DataTypes;
 import io.granary.modules.LoadPartsCommand;
 import io.granary.node.Node;
-import io.granary.node.fault.NodeThreads;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
@@ -159,6 +158,13 @@ class ArchitectureTest {
     @Test
     void noFeatureKnowsAnother() {
         check(slices().matching("io.granary.node.features.(*)..").should().notDependOnEachOther());
+    }
+
+    @Test
+    void theKindsOfUpstreamAreKnownOnlyWhereTheyAreConnected() {
+        for (String kind : List.of("features.following.pair", "features.following.takeover")) {
+            check(noClasses().that(not(inNode(kind, "features.following.feature"))).should().dependOnClassesThat(inNode(kind)));
+        }
     }
 
     /** The classes in some packages of {@code node}. Each package must exist, so that a new name cannot turn a rule off. */

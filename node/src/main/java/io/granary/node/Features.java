@@ -10,7 +10,7 @@ import io.granary.node.features.NodeFeature;
 import io.granary.node.features.balance.LoadBalancer;
 import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.Following;
-import io.granary.node.features.following.link.FollowingFeature;
+import io.granary.node.features.following.feature.FollowingFeature;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.search.LinkFile;
 import io.granary.node.features.search.LocalIndexes;

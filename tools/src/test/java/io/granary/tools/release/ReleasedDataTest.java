@@ -116,6 +116,8 @@ final class ReleasedDataTest {
 
             assertThat(active.ask("SET", "later", "1")).isEqualTo("OK");
             soon.until(() -> standby.ask("EXISTS", "later").equals("1"));
+            assertThat(active.info("following").text("site_state")).isEqualTo("active");
+            assertThat(standby.info("following").text("site_state")).isEqualTo("standby");
             Run.expecting(0, "take-over", standby.address().toString(), "--yes");
             assertThat(standby.ask("INCR", "later")).isEqualTo("2");
             assertThat(standby.ask("FCALL", "answer", 0)).isEqualTo("42");

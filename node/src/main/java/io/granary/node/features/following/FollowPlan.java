@@ -26,6 +26,9 @@ public record FollowPlan(
     /** The numbers of copies that begin in the same millisecond differ in these bits. */
     public static final int RUNNER_BITS = 12;
 
+    /** The {@link #home} of a plan for the databases of the cluster. */
+    public static final int CLUSTER_HOME = 0;
+
     /** The name of the plan's entry in the shared document. */
     static final String ENTRY = "source";
 
@@ -55,7 +58,7 @@ public record FollowPlan(
 
     /** The slot of the links' own keys. Its owner is the runner. */
     public static int home(int standaloneServer) {
-        return standaloneServer < 0 ? 0 : StandaloneDatabases.slotOfServer(standaloneServer);
+        return standaloneServer < 0 ? CLUSTER_HOME : StandaloneDatabases.slotOfServer(standaloneServer);
     }
 
     /** Whether the nodes repeat the changes of the upstream. */

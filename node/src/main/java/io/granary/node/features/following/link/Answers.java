@@ -18,20 +18,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Answers a subcommand of CLUSTER FOLLOW from another thread, or lets the runner answer it. A last word HERE forbids the latter. */
-final class Answers {
+public final class Answers {
 
-    static final Frame OK = new Frame.SimpleString("OK");
+    public static final Frame OK = new Frame.SimpleString("OK");
 
     private static final String HERE = "HERE";
 
     private final LinkServices services;
 
     /** What takes so long that the client has to wait for it. The client gets an IOException as TRYAGAIN. */
-    interface Task {
+    public interface Task {
         Frame run() throws IOException;
     }
 
-    Answers(LinkServices services) {
+    public Answers(LinkServices services) {
         this.services = services;
     }
 
@@ -40,30 +40,30 @@ final class Answers {
     }
 
     /** The number of arguments without HERE. */
-    static int words(NodeCall call) {
+    public static int words(NodeCall call) {
         return isHere(call) ? call.argc() - 1 : call.argc();
     }
 
     /** The arguments from a position on, without HERE. */
-    static List<String> texts(NodeCall call, int from) {
+    public static List<String> texts(NodeCall call, int from) {
         return IntStream.range(from, words(call)).mapToObj(call.request()::toText).toList();
     }
 
     /** The other node that owns a home slot; null if this node has to answer. */
-    @Nullable NodeView otherRunner(NodeCall call, int standaloneServer) {
+    public @Nullable NodeView otherRunner(NodeCall call, int standaloneServer) {
         ClusterView view = services.view().get();
         NodeView owner = view.owner(FollowPlan.home(standaloneServer));
         return isHere(call) || owner == null || owner.id().equals(view.myself().id()) ? null : owner;
     }
 
     /** Runs a task at the runner of a site, which may be this node. */
-    void atRunner(NodeCall call, int answerMs, Task task) {
+    public void atRunner(NodeCall call, int answerMs, Task task) {
         NodeView other = otherRunner(call, -1);
         List<String> words = texts(call, 2);
         defer(call, answerMs, other == null ? task : () -> ask(other, answerMs, words));
     }
 
-    Frame ask(NodeView runner, int answerMs, List<String> words) throws IOException {
+    public Frame ask(NodeView runner, int answerMs, List<String> words) throws IOException {
         try (NodeConnection connection = services.nodes().open(runner)) {
             List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
             request.addAll(words);
@@ -75,7 +75,7 @@ final class Answers {
     }
 
     /** Runs a task on a virtual thread of this node. */
-    void defer(NodeCall call, int answerMs, Task task) {
+    public void defer(NodeCall call, int answerMs, Task task) {
         if (call.inTransaction()) {
             throw Errors.err("Command not allowed inside a transaction");
         }

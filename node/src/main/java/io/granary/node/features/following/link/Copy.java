@@ -1,6 +1,5 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +51,7 @@ final class Copy implements AutoCloseable {
     }
 
     /** A copy that another runner has brought up to an offset. */
-    static Copy resume(State state, Folder folder, String runner, Signal news) throws IOException {
+    static Copy resume(LinkState state, Folder folder, String runner, Signal news) throws IOException {
         Journal.of(runner, state.copyNumber(), state.id(), 0).write(folder);
         return new Copy(folder, runner, state.copyNumber(), state.id(), Place.inLog(state.offset(), state.database()), null,
                 new ReceivedLog(folder, state.offset(), news), Long.MAX_VALUE);
@@ -63,7 +62,7 @@ final class Copy implements AutoCloseable {
      *
      * @param runner the last runner of the link
      */
-    static @Nullable Copy reopen(State state, Folder folder, String runner, Signal news) throws IOException {
+    static @Nullable Copy reopen(LinkState state, Folder folder, String runner, Signal news) throws IOException {
         Journal journal = Journal.read(folder);
         if (journal == null || !journal.runner().equals(runner) || journal.copyNumber() != state.copyNumber()) {
             return null;

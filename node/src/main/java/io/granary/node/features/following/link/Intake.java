@@ -43,6 +43,7 @@ final class Intake implements AutoCloseable {
     }
 
     private final FollowPlan plan;
+    private final UpstreamKind kind;
     private final LinkServices services;
     private final Listener listener;
     private final UpstreamServers servers;
@@ -70,12 +71,14 @@ final class Intake implements AutoCloseable {
      * @param folder where the copies are
      * @param lag learns where the log of the upstream ends
      */
-    Intake(FollowPlan plan, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder, Listener listener, Lag lag) {
+    Intake(FollowPlan plan, UpstreamKind kind, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder,
+            Listener listener, Lag lag) {
         this.lineage = lineage;
         this.lag = lag;
         this.folder = folder;
         this.servers = servers;
         this.plan = plan;
+        this.kind = kind;
         this.services = services;
         this.listener = listener;
         thread = services.threads().unstarted("follow-intake", this::run);
@@ -198,7 +201,7 @@ final class Intake implements AutoCloseable {
             upstream.send(login.request());
             upstream.line(LINE_BYTES_MAX);
         }
-        boolean distant = plan.isOfPair();
+        boolean distant = kind.isDistant();
         upstream.send(distant ? RequestEncoder.encode("REPLCONF", "backup", "1", "distant", "1") : RequestEncoder.encode("REPLCONF", "backup", "1"));
         return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
     }

@@ -4,13 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one JSON object. */
-final class Json {
+public final class Json {
 
     private static final String HEX = "0123456789abcdef";
 
     private final StringBuilder out = new StringBuilder("{");
 
-    Json put(String name, @Nullable String value) {
+    public Json put(String name, @Nullable String value) {
         if (value != null) {
             name(name);
             text(value);
@@ -18,19 +18,19 @@ final class Json {
         return this;
     }
 
-    Json put(String name, long value) {
+    public Json put(String name, long value) {
         name(name);
         out.append(value);
         return this;
     }
 
-    Json put(String name, boolean value) {
+    public Json put(String name, boolean value) {
         name(name);
         out.append(value);
         return this;
     }
 
-    Json putObject(String name, @Nullable Json object) {
+    public Json putObject(String name, @Nullable Json object) {
         if (object != null) {
             name(name);
             out.append(object);
@@ -39,14 +39,14 @@ final class Json {
     }
 
     /** Adds an array of objects. */
-    Json put(String name, List<String> objects) {
+    public Json put(String name, List<String> objects) {
         name(name);
         out.append('[').append(String.join(",", objects)).append(']');
         return this;
     }
 
     /** Adds an array of strings. */
-    Json putTexts(String name, List<String> texts) {
+    public Json putTexts(String name, List<String> texts) {
         name(name);
         out.append('[');
         for (int i = 0; i < texts.size(); i++) {

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * this node until the owners have it. After a break, changes arrive that are old already. So this node asks the upstream once a second
  * where its log ends, and remembers the last such moment whose changes the owners have.
  */
-final class Lag {
+public final class Lag {
 
-    static final long UNKNOWN = -1;
+    public static final long UNKNOWN = -1;
 
     /** Older moments show that there was a break. */
     private static final long BREAK_NANOS = TimeUnit.SECONDS.toNanos(3);

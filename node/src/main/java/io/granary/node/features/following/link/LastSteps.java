@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * The last step that each owner has got. A node keeps its changes in their order. So an owner that has this step has all steps before it, in
  * all its slots.
  */
-final class LastSteps {
+public final class LastSteps {
 
     private LastSteps() {}
 
@@ -45,7 +45,7 @@ final class LastSteps {
     }
 
     /** {@code slot:position} for each of these steps. */
-    static String text(long[] copyNumbers, long[] previous, ClusterView view) {
+    public static String text(long[] copyNumbers, long[] previous, ClusterView view) {
         return of(copyNumbers, previous, view).entrySet().stream().map(step -> step.getKey() + ":" + step.getValue())
                 .collect(Collectors.joining(" "));
     }

@@ -1,7 +1,6 @@
 package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * by itself only if the primary knows the replication ID of the present one, and lacks at most the changes of its last minute. That much
  * may be lost in a failover. Otherwise the link is <i>held</i> until such a primary appears, or the operator allows the new copy.
  */
-final class Lineage {
+public final class Lineage {
 
     /** What the operator of a held link can do. */
     static final String CHOICES = "The cluster keeps its keys. 'granary following --stop' lets it accept writes, and "
@@ -56,7 +55,7 @@ final class Lineage {
     private OptionalLong seenNanos = OptionalLong.empty();
 
     /** Takes what an earlier runner has stored. A runner of 0.2.0 stores only its checkpoint. */
-    synchronized void inherit(State state) {
+    synchronized void inherit(LinkState state) {
         String[] words = state.lineage().split(" ");
         if (words.length == 2 && (!state.isContinuable() || words[0].equals(state.id()))) {
             storedId = words[0];
@@ -67,13 +66,13 @@ final class Lineage {
         }
     }
 
-    /** For {@link State#lineage}. */
-    synchronized String text() {
+    /** For {@link LinkState#lineage}. */
+    public synchronized String text() {
         return isEmpty() ? "" : text(id(), floor);
     }
 
     /** The same for keys that are those of a history at an offset. */
-    static String text(String id, long offset) {
+    public static String text(String id, long offset) {
         return id + " " + offset;
     }
 

@@ -5,7 +5,7 @@ import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.features.following.link.LinkStatus.Phase;
 import io.granary.node.features.following.link.Place.Stage;
-import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.RunnerStore.Receiver;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -21,21 +21,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The link of this node to one upstream. One thread receives ({@link Intake}), another brings what has arrived to the owners of the slots
- * ({@link CopySteps}), and stores how far it has come ({@link StoredLink}).
+ * ({@link CopySteps}), and stores how far it has come ({@link RunnerStore}).
  */
-final class Link implements Intake.Listener, AutoCloseable {
+public final class Link implements Intake.Listener, AutoCloseable {
 
     private static final long RETRY_MS = 200;
     private static final long STORED_MS = 1000;
     private static final int PING_BYTES_MAX = 1024;
     private static final int BUSY_SECONDS = 4;
-    /** Where the cluster stores which runner has received the log last. */
-    private static final String RECEIVER = "-receiver";
     /** The upstream pays for each new copy, so the time between them grows. */
     private static final long NEW_COPY_MS = 5000;
     private static final long NEW_COPY_MS_MAX = 600_000;
 
     private final FollowPlan plan;
+    private final UpstreamKind kind;
     /** The name beside the stored state; empty for an upstream without cluster mode. */
     private final String shardName;
     private final CopyNumbers copyNumbers;
@@ -80,17 +79,18 @@ final class Link implements Intake.Listener, AutoCloseable {
      * @param copyNumbers shared by all links
      * @param files the parent of the folders of all links
      */
-    Link(FollowPlan plan, String shardName, boolean isNew, UpstreamShard shard, CopyNumbers copyNumbers, LinkServices services,
-            Folder files) {
+    Link(FollowPlan plan, UpstreamKind kind, String shardName, boolean isNew, UpstreamShard shard, CopyNumbers copyNumbers,
+            LinkServices services, Folder files) {
         this.plan = plan;
+        this.kind = kind;
         this.shardName = shardName;
         this.shard = shard;
         this.copyNumbers = copyNumbers;
         this.services = services;
         folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
         target = new Target(plan, shard);
-        servers = new UpstreamServers(plan, shard, services);
-        intake = new Intake(plan, servers, lineage, services, folder, this, lag);
+        servers = new UpstreamServers(plan, kind.questions(plan), shard, services);
+        intake = new Intake(plan, kind, servers, lineage, services, folder, this, lag);
         connections = new OwnerConnections(services);
         thread = services.threads().unstarted("follow-steps", () -> run(isNew));
     }
@@ -100,10 +100,10 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     private void run(boolean isNew) {
-        try (intake; StoredLink stored = new StoredLink(services.commands().get(), target.home(), shardName)) {
-            State known = read(stored);
+        try (intake; RunnerStore stored = services.store(plan)) {
+            LinkState known = read(stored);
             copyNumbers.seen(Math.max(plan.firstCopyNumber(), known == null ? 0 : known.copyNumber()));
-            intake.start(resume(isNew ? null : known));
+            intake.start(resume(isNew ? null : known, stored));
             while (!closed) {
                 PresentCopy now = present.get();
                 if (now == null || now.copy().isClosed()) {
@@ -122,10 +122,10 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Reads the state of the link as soon as this node may. */
-    private @Nullable State read(StoredLink stored) throws InterruptedException {
+    private @Nullable LinkState read(RunnerStore stored) throws InterruptedException {
         while (true) {
             try {
-                return stored.read();
+                return stored.link(shardName);
             } catch (IOException reason) {
                 problem = reason.getMessage();
                 TimeUnit.MILLISECONDS.sleep(RETRY_MS);
@@ -134,13 +134,13 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Makes the copy of the last runner the present one. Returns null if this node cannot continue it. */
-    private @Nullable Copy resume(@Nullable State found) throws IOException {
-        State ofPlan = found != null && found.copyNumber() >= plan.firstCopyNumber() ? found : null;
+    private @Nullable Copy resume(@Nullable LinkState found, RunnerStore stored) throws IOException {
+        LinkState ofPlan = found != null && found.copyNumber() >= plan.firstCopyNumber() ? found : null;
         if (ofPlan != null) {
             lineage.inherit(ofPlan);
             incomplete = !ofPlan.isContinuable();
         }
-        Copy copy = open(ofPlan);
+        Copy copy = open(ofPlan, stored);
         if (found != null) {
             servers.inherit(found.servers());
             if (copy != null) {
@@ -152,32 +152,30 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Opens the files of an earlier run of this node, or else notes in the cluster that this node receives from now on. */
-    private @Nullable Copy open(@Nullable State state) throws IOException {
-        try (StoredLink receiver = new StoredLink(services.commands().get(), target.home(), shardName + RECEIVER)) {
-            State last = receiver.read();
-            if (state != null && last != null) {
-                Copy own = Copy.reopen(state, folder, last.id(), news);
-                if (own != null) {
-                    runner = last.id();
-                    services.log().notice("Going on with the received log of " + name() + " up to offset " + own.log().end());
-                    return own;
-                }
+    private @Nullable Copy open(@Nullable LinkState state, RunnerStore stored) throws IOException {
+        Receiver last = stored.receiver(shardName);
+        if (state != null && last != null) {
+            Copy own = Copy.reopen(state, folder, last.run(), news);
+            if (own != null) {
+                runner = last.run();
+                services.log().notice("Going on with the received log of " + name() + " up to offset " + own.log().end());
+                return own;
             }
-            folder.delete();
-            folder.create();
-            // no step is sent before a later runner would learn of this one
-            receiver.write(new State(0, runner, 0, 0, List.of()));
-            services.awaitStored(STORED_MS);
-            if (state == null || !state.isContinuable()) {
-                return null;
-            }
-            Copy resumed = Copy.resume(state, folder, runner, news);
-            if (last == null && plan.isOfPair()) {
-                // a planned switch has stored the state, and no runner has sent a step
-                resumed.earlierRunnersEnded(state.offset());
-            }
-            return resumed;
         }
+        folder.delete();
+        folder.create();
+        // no step is sent before a later runner would learn of this one
+        stored.write(shardName, new Receiver(runner));
+        services.awaitStored(STORED_MS);
+        if (state == null || !state.isContinuable()) {
+            return null;
+        }
+        Copy resumed = Copy.resume(state, folder, runner, news);
+        if (last == null && kind.swapsRoles()) {
+            // a planned switch has stored the state, and no runner has sent a step
+            resumed.earlierRunnersEnded(state.offset());
+        }
+        return resumed;
     }
 
     @Override
@@ -212,7 +210,7 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Sends a copy to the owners, until it is closed. */
-    private void send(Copy copy, Checkpoint first, StoredLink stored) throws InterruptedException, IOException {
+    private void send(Copy copy, Checkpoint first, RunnerStore stored) throws InterruptedException, IOException {
         moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
         try {
             Checkpoint start = first;
@@ -232,7 +230,7 @@ final class Link implements Intake.Listener, AutoCloseable {
             services.log().notice("This node gives up the link to " + name() + ": " + refused.refusal().text());
             if (refused.refusal() instanceof StepRefusal.Superseded) {
                 // If this node is still the runner, no other one continues this copy
-                stored.write(new State(copy.number(), "", 0, 0, servers.known(), "", "", lineage.text()));
+                stored.write(shardName, LinkState.begun(copy.number(), servers.known(), "", lineage.text()));
             }
             throw refused;
         } catch (CopyFailure failure) {
@@ -248,10 +246,10 @@ final class Link implements Intake.Listener, AutoCloseable {
      * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep their
      * keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
      */
-    private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, StoredLink stored) throws IOException, CopyFailure {
+    private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, RunnerStore stored) throws IOException, CopyFailure {
         if (lineage.isEmpty()) {
             // a shard that had no slots for a while has a state that is out of date
-            stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(first.copyNumbers()), "", ""));
+            stored.write(shardName, LinkState.begun(copy.number(), servers.known(), SlotCopies.text(first.copyNumbers()), ""));
         }
         SnapshotCheck check = new SnapshotCheck(target, new LeftOut(plan.leaveOut()), services.databases(target), () -> closed || copy.isClosed());
         if (!check.run(Objects.requireNonNull(copy.snapshot()))) {
@@ -260,7 +258,7 @@ final class Link implements Intake.Listener, AutoCloseable {
         Checkpoint start = first.only(check.slots());
         incomplete = true;
         lineage.adopt(copy);
-        stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(start.copyNumbers()), "", lineage.text()));
+        stored.write(shardName, LinkState.begun(copy.number(), servers.known(), SlotCopies.text(start.copyNumbers()), lineage.text()));
         return start;
     }
 
@@ -270,7 +268,7 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** The owners have everything up to a checkpoint. */
-    private void confirmed(Copy copy, Checkpoint checkpoint, StoredLink stored) {
+    private void confirmed(Copy copy, Checkpoint checkpoint, RunnerStore stored) {
         incomplete = checkpoint.place().stage() != Stage.LOG;
         update(copy, now -> now.at(checkpoint));
         connections.confirmed();
@@ -278,7 +276,7 @@ final class Link implements Intake.Listener, AutoCloseable {
         Place place = checkpoint.place();
         if (place.stage() == Stage.LOG) {
             try {
-                stored.update(copy.number(), services.clock().nanos(), () -> new State(
+                stored.update(shardName, copy.number(), services.clock().nanos(), () -> new LinkState(
                         copy.number(), copy.id(), place.offset(), place.database(), servers.known(),
                         SlotCopies.text(checkpoint.copyNumbers()),
                         LastSteps.text(checkpoint.copyNumbers(), checkpoint.previous(), services.view().get()), lineage.text()));
@@ -308,7 +306,7 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Whether more than pings have arrived in the last seconds. */
-    boolean receivesData() {
+    public boolean receivesData() {
         return busySeconds > 0;
     }
 
@@ -320,7 +318,7 @@ final class Link implements Intake.Listener, AutoCloseable {
         }
     }
 
-    LinkStatus status() {
+    public LinkStatus status() {
         measureLag();
         PresentCopy now = present.get();
         String upstream = servers.present().toString();
@@ -371,19 +369,19 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Whether the present copy has this replication ID. Offsets of different histories cannot be compared. */
-    boolean follows(String id) {
+    public boolean follows(String id) {
         PresentCopy now = present.get();
         return now != null && now.copy().id().equals(id);
     }
 
     /** What the owners have confirmed; null until they have a whole snapshot. Also after the end of the link. */
-    @Nullable Applied applied() {
+    public @Nullable Applied applied() {
         PresentCopy now = present.get();
         return now == null || now.offset() < 0 ? null : new Applied(now.copy().id(), now.confirmed());
     }
 
     /** The end of the log that has arrived; -1 if the link has nothing that the owners could get without the upstream. */
-    long arrived() {
+    public long arrived() {
         PresentCopy now = present.get();
         return now == null || !now.copy().isContinuable() ? -1 : now.copy().log().end();
     }
@@ -394,7 +392,7 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Whether the owners and their replicas have everything up to an offset of the upstream. */
-    boolean hasReached(long offset) {
+    public boolean hasReached(long offset) {
         PresentCopy now = present.get();
         return now != null && !now.copy().isClosed() && now.offset() >= Math.max(0, offset) && hasAllSlots();
     }
@@ -405,13 +403,13 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /** Whether the owners have exactly these slots from the upstream. */
-    boolean has(SlotSet slots) {
+    public boolean has(SlotSet slots) {
         PresentCopy now = present.get();
         return !target.isPart() || now != null && now.complete().equals(slots);
     }
 
     /** During a take-over, the link neither drops slots nor copies others, whatever moves at the upstream. */
-    void keepSlots(boolean keeps) {
+    public void keepSlots(boolean keeps) {
         keptSlots = keeps ? shard.slots() : null;
     }
 
@@ -424,17 +422,17 @@ final class Link implements Intake.Listener, AutoCloseable {
         return shard;
     }
 
-    String name() {
+    public String name() {
         return shardName.isEmpty() ? plan.host() + ":" + plan.port() : shardName;
     }
 
     /** The primary of the shard and its replicas. */
-    List<Server> servers() {
+    public List<Server> servers() {
         return servers.known();
     }
 
     /** As {@link UpstreamServers#promoted}. */
-    List<Server> promotedReplicas() {
+    public List<Server> promotedReplicas() {
         return servers.promoted();
     }
 
@@ -444,7 +442,7 @@ final class Link implements Intake.Listener, AutoCloseable {
             news.raise();
         }
         // a primary that has lost its power does not close the connection, and writes may pause until the link has left it
-        boolean leaves = plan.isOfPair() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.present());
+        boolean leaves = kind.swapsRoles() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.present());
         shard = now;
         servers.told(now);
         if (leaves) {

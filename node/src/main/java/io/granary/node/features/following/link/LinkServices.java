@@ -7,6 +7,7 @@ import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Following;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
@@ -46,14 +47,14 @@ public record LinkServices(
     }
 
     /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
-    boolean awaitLease() {
+    public boolean awaitLease() {
         BooleanSupplier replica = () -> !view.get().myself().isPrimary();
         return Deadline.inMs(clock, LEASE_MS)
                 .await(LEASE_POLL_NANOS, () -> !replica.getAsBoolean() && dispatch.get().lease().request(), replica);
     }
 
     /** Waits until the replicas and the append-only file have all that this node has changed so far, or until the time is over. */
-    void awaitStored(long timeoutMs) {
+    public void awaitStored(long timeoutMs) {
         long offset = history.offset();
         Deadline deadline = Deadline.inMs(clock, timeoutMs);
         // this call starts the fsync, which then runs while the replicas answer
@@ -63,6 +64,16 @@ public record LinkServices(
         if (!replicated || !onDisk) {
             log.notice("The state of the following has not reached " + (replicated ? "the disk" : "all replicas") + " within " + timeoutMs + " ms");
         }
+    }
+
+    /** Opens the store of a plan's runner. */
+    public RunnerStore store(FollowPlan plan) {
+        return new RunnerStore(commands.get(), FollowPlan.home(plan.standaloneServer()));
+    }
+
+    /** Opens the store of a site's runner, also while it follows no plan. */
+    public RunnerStore siteStore() {
+        return new RunnerStore(commands.get(), FollowPlan.CLUSTER_HOME);
     }
 
     /** How many databases a target has. */

@@ -1,7 +1,9 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.NodeView;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,26 +26,29 @@ import org.jspecify.annotations.Nullable;
  * @param incomplete whether reads can miss keys, because a snapshot is not loaded to its end
  * @param breakSeconds how long the connection may be lost without a new copy; -1 if that is not known
  */
-record LinkStatus(
+public record LinkStatus(
         String link, String upstream, Phase phase, long keys, long keysTotal, long bytes, long bytesTotal, long bytesPerSecond, long offset,
         long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason, boolean held,
         boolean incomplete, long breakSeconds) {
 
+    /** An upstream that is silent has no other sign until {@code repl-timeout} has passed. */
+    private static final long LAG_MS_MAX = 10_000;
+
     private static final long UNKNOWN = -1;
 
-    enum Phase {
+    public enum Phase {
         /** The runner does not know yet how far an earlier one has come. */
         CONNECTING,
         /** The owners do not have the whole snapshot. */
         COPYING,
         FOLLOWING;
 
-        String text() {
+        public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    String json(NodeView runner) {
+    public String json(NodeView runner) {
         return new Json()
                 .put("link", link)
                 .put("source", upstream)
@@ -64,5 +69,14 @@ record LinkStatus(
                 .put("incomplete", incomplete)
                 .put("breakSeconds", breakSeconds)
                 .toString();
+    }
+
+    /** Why the first link that does not keep up fails to do so; null if all keep up. */
+    static @Nullable String stall(List<LinkStatus> links) {
+        return links.stream().map(link -> {
+            boolean late = link.phase() == Phase.FOLLOWING && link.lagMs() > LAG_MS_MAX;
+            String reason = link.problem() == null && late ? "the cluster is " + link.lagMs() / 1000 + " s behind" : link.problem();
+            return reason == null || links.size() == 1 ? reason : link.upstream() + ": " + reason;
+        }).filter(Objects::nonNull).findFirst().orElse(null);
     }
 }

@@ -17,19 +17,19 @@ import java.io.IOException;
  * CLUSTER FOLLOW MARKERS [FINAL]     the {@link SlotMarkers} of this owner. With FINAL, it ends the connections that carry steps
  * </pre>
  */
-final class OwnerMarkers {
+public final class OwnerMarkers {
 
     private static final int ANSWER_MS = 5000;
     private static final int STORED_MS = 1000;
 
     private final LinkServices services;
 
-    OwnerMarkers(LinkServices services) {
+    public OwnerMarkers(LinkServices services) {
         this.services = services;
     }
 
     /** A slot whose owner has failed has no marker, so it counts as incomplete. */
-    SlotMarkers read(ClusterView view, boolean isFinal) throws IOException {
+    public SlotMarkers read(ClusterView view, boolean isFinal) throws IOException {
         SlotMarkers markers = new SlotMarkers();
         for (NodeView owner : view.nodes()) {
             if (owner.id().equals(view.myself().id())) {
@@ -46,7 +46,7 @@ final class OwnerMarkers {
         return markers;
     }
 
-    void answer(NodeCall call) {
+    public void answer(NodeCall call) {
         boolean isFinal = call.argc() == 4 && call.is(3, "FINAL");
         if (call.argc() != 3 && !isFinal) {
             throw Errors.SYNTAX;

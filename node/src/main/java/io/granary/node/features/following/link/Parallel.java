@@ -9,16 +9,16 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /** Takes one step at several servers at the same time. */
-final class Parallel {
+public final class Parallel {
 
-    interface Step<T> {
+    public interface Step<T> {
         void take(T server) throws IOException;
     }
 
     private Parallel() {}
 
     /** Returns when all steps have ended, and throws the first failure. A bug in a step is reported, and counts as a failure. */
-    static <T> void atEach(List<T> servers, Faults faults, Step<T> step) throws IOException {
+    public static <T> void atEach(List<T> servers, Faults faults, Step<T> step) throws IOException {
         List<FutureTask<@Nullable Void>> tasks = servers.stream().map(server -> new FutureTask<@Nullable Void>(() -> {
             step.take(server);
             return null;

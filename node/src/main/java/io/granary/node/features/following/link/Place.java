@@ -8,7 +8,7 @@ package io.granary.node.features.following.link;
  * @param database the database that the upstream has selected
  * @param offset the offset of the upstream before this point
  */
-record Place(Stage stage, long batches, int database, long offset) {
+public record Place(Stage stage, long batches, int database, long offset) {
 
     /** The parts of a copy. */
     enum Stage {
@@ -23,7 +23,7 @@ record Place(Stage stage, long batches, int database, long offset) {
     private static final long FIRST_OF_LOG = 1L << 62;
 
     /** The position of the step with the unit that ends at an offset of the log. */
-    static long position(long offset) {
+    public static long position(long offset) {
         return FIRST_OF_LOG + offset;
     }
 

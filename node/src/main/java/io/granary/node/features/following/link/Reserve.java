@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * snapshot. Both follow from its INFO, and from how fast its log has grown in the last ten minutes, or in the last ten seconds if
  * that was faster.
  */
-final class Reserve {
+public final class Reserve {
 
-    static final long UNKNOWN = -1;
+    public static final long UNKNOWN = -1;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int SAMPLES_MAX = 600;

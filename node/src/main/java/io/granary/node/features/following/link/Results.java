@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.resp.RequestWriter;
 import io.granary.slots.packed.NativeBytes;
@@ -10,7 +11,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * The results of commands over several slots, beside the state of the link ({@link StoredLink}). They are stored before any of them is
+ * The results of commands over several slots, beside the state of the link ({@link RunnerStore}). They are stored before any of them is
  * applied. So if such a command has to be repeated after a failure, it has the same result, although its keys may have changed since.
  */
 final class Results {
@@ -18,7 +19,7 @@ final class Results {
     private static final String FIELD = "result:";
     private static final int READ_MAX = 500;
 
-    private final byte[] key = ReservedNames.link(Target.CLUSTER_HOME);
+    private final byte[] key = ReservedNames.link(FollowPlan.CLUSTER_HOME);
     /** The beginning of the fields with results of this copy. Another copy may have the same positions. */
     private final String prefix;
     /** The positions of the results that are stored. */
@@ -34,7 +35,7 @@ final class Results {
     void find(Reading home) throws IOException {
         stored.clear();
         ofOtherCopies.clear();
-        for (String field : home.fields(Target.CLUSTER_HOME, key)) {
+        for (String field : home.fields(FollowPlan.CLUSTER_HOME, key)) {
             if (field.startsWith(prefix)) {
                 stored.add(Long.parseLong(field.substring(prefix.length())));
             } else if (field.startsWith(FIELD)) {
@@ -55,7 +56,7 @@ final class Results {
 
     /** Asks for a result. The answer is a {@link Reading#string}. */
     void ask(long position, Reading home) throws IOException {
-        home.askForField(Target.CLUSTER_HOME, key, prefix + position);
+        home.askForField(FollowPlan.CLUSTER_HOME, key, prefix + position);
     }
 
     /** There is no result at this position. */
@@ -70,7 +71,7 @@ final class Results {
         while (!stored.isEmpty() && stored.first() <= oldestNeeded) {
             drop(prefix + Objects.requireNonNull(stored.pollFirst()), parts);
         }
-        RequestWriter<RuntimeException> request = Requests.begin(parts.request(Target.CLUSTER_HOME, 0), "HSETNX", 4);
+        RequestWriter<RuntimeException> request = Requests.begin(parts.request(FollowPlan.CLUSTER_HOME, 0), "HSETNX", 4);
         request.argument(key);
         request.argument(prefix + position);
         request.argument(result.segment().asSlice(0, result.length()));
@@ -79,7 +80,7 @@ final class Results {
     }
 
     private void drop(String field, SlotParts parts) {
-        RequestWriter<RuntimeException> request = Requests.begin(parts.request(Target.CLUSTER_HOME, 0), "HDEL", 3);
+        RequestWriter<RuntimeException> request = Requests.begin(parts.request(FollowPlan.CLUSTER_HOME, 0), "HDEL", 3);
         request.argument(key);
         request.argument(field);
     }

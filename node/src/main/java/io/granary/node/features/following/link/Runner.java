@@ -1,13 +1,13 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.Site;
-import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.RunnerStore.UpstreamState;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.features.following.link.UpstreamTopology.Members;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -16,9 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,19 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Runner implements AutoCloseable {
 
-    /** The name beside the stored links of what the runner knows about the whole upstream. */
-    static final String UPSTREAM = "-servers";
-
     private static final long PERIOD_MS = 200;
     private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long UNWANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LinkServices services;
     private final Folder folder;
-    private final Completeness completeness;
-    private final TakeOver takeOver;
-    private final TakeOverRecovery recovery;
-    private final UndoCheck undoCheck;
+    private final Function<FollowPlan, UpstreamKind> kinds;
     private final Signal news = new Signal();
     private final Thread thread;
     /** Held while links begin or end. */
@@ -51,12 +43,14 @@ public final class Runner implements AutoCloseable {
     /** Why the last poll has failed, or null. */
     private volatile @Nullable String failure;
     private @Nullable FollowPlan followed;
+    /** The kind of the last plan that this node has run. */
+    private @Nullable UpstreamKind lastKind;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
     private volatile LostShards lostShards = new LostShards(List.of(), "");
     private final Departures departures = new Departures();
     private @Nullable CopyNumbers copyNumbers;
-    /** What this runner has stored about the whole upstream: its servers, its shards in place of the slots, and the emptied ones in place of the last steps. */
-    private @Nullable State upstreamStored;
+    /** What this runner has stored about the whole upstream. */
+    private @Nullable UpstreamState upstreamStored;
     private final Map<String, Link> links = new ConcurrentSkipListMap<>();
     private volatile boolean closed;
     private long tickedNanos;
@@ -65,20 +59,12 @@ public final class Runner implements AutoCloseable {
     /** Whether there may be files of links. */
     private boolean filesLeft = true;
 
-    /**
-     * @param folder for files that this node can lose
-     * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
-     * @param end ends the plan at all nodes; false if this has to be repeated. Throws a CommandException if the plan was stopped
-     */
-    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end) {
+    /** @param folder for files that this node can lose */
+    public Runner(LinkServices services, Disk disk, Path folder, Function<FollowPlan, UpstreamKind> kinds) {
         this.services = services;
         thread = services.threads().unstarted("follow", this::run);
         this.folder = new Folder(disk, folder);
-        completeness = new Completeness(services);
-        Decision decision = new Decision(services, inForce, end, () -> closed);
-        undoCheck = new UndoCheck(services);
-        recovery = new TakeOverRecovery(services, decision, undoCheck, () -> closed);
-        takeOver = new TakeOver(services, decision, recovery, undoCheck, () -> closed);
+        this.kinds = kinds;
         wantedNanos = services.clock().nanos();
     }
 
@@ -119,75 +105,127 @@ public final class Runner implements AutoCloseable {
     private void poll() throws IOException {
         FollowPlan latest = plan;
         if (latest == null || !runs(latest)) {
-            closeTopology();
-            completeness.forget();
-            reasonToWait = null;
-            keepOnly(Set.of());
-            if (latest != null) {
-                deleteFiles(latest);
-            }
+            rest(latest);
             return;
         }
         wantedNanos = services.clock().nanos();
         filesLeft = true;
-        if (latest.isOfPair()) {
-            completeness.advance(latest, links.values());
+        UpstreamKind kind = kinds.apply(latest);
+        lastKind = kind;
+        kind.advance(latest, links.values());
+        UpstreamTopology present = topology != null && latest.equals(followed) ? topology : start(latest, kind);
+        if (present == null) {
+            return;
         }
-        UpstreamTopology present = topology;
-        if (present == null || !latest.equals(followed)) {
-            closeTopology();
-            keepOnly(Set.of());
-            reasonToWait = latest.isOfPair() ? null : recovery.reasonToWait(latest);
-            if (reasonToWait != null) {
-                return;
-            }
-            State earlier = storedUpstream(latest);
-            present = new UpstreamTopology(latest, services, storedServers(latest, earlier));
-            Site site = services.following().site();
-            present.learn(Server.parse(site == null ? "" : String.join(" ", site.servers())));
-            lostShards = earlier == null ? new LostShards(List.of(), "") : new LostShards(UpstreamShard.parse(earlier.slots()), earlier.last());
+        reconcile(latest, kind, present.members());
+        if (services.clock().nanos() - tickedNanos >= TICK_NANOS) {
+            tick(latest, kind, present);
+        } else if (upstreamStored == null || !Set.copyOf(upstreamStored.shards()).equals(Set.copyOf(lostShards.followed()))) {
+            // a next runner must know each shard whose keys the cluster has
+            storeUpstream(latest, present);
+        }
+    }
+
+    /** This node is not the runner of a plan in force. */
+    private void rest(@Nullable FollowPlan latest) throws IOException {
+        closeTopology();
+        if (lastKind != null) {
+            lastKind.rest();
+        }
+        reasonToWait = null;
+        keepOnly(Set.of());
+        if (latest != null) {
+            deleteFiles(latest);
+        }
+    }
+
+    /** Starts a plan with what an earlier runner has stored. Returns null if this node has to wait. */
+    private @Nullable UpstreamTopology start(FollowPlan latest, UpstreamKind kind) throws IOException {
+        closeTopology();
+        keepOnly(Set.of());
+        reasonToWait = kind.reasonToWait(latest);
+        if (reasonToWait != null) {
+            return null;
+        }
+        try (RunnerStore store = services.store(latest)) {
+            UpstreamState earlier = store.upstream(latest);
             upstreamStored = earlier;
-            shardLinks = new ShardLinks(storedShards(latest));
-            topology = present;
+            lostShards = earlier == null ? new LostShards(List.of(), "") : new LostShards(earlier.shards(), earlier.emptied());
+            shardLinks = new ShardLinks(storedShards(store));
+            List<Server> servers = storedServers(latest, earlier, store);
+            UpstreamTopology started = new UpstreamTopology(latest, kind.questions(latest), services, servers);
+            started.learn(kind.servers());
+            topology = started;
             followed = latest;
+            return started;
         }
-        Members members = present.members();
+    }
+
+    /** The servers that an earlier runner knew. The one that the plan names may have failed. */
+    private static List<Server> storedServers(FollowPlan latest, @Nullable UpstreamState upstream, RunnerStore store) throws IOException {
+        List<Server> servers = new ArrayList<>(upstream == null ? List.of() : upstream.servers());
+        LinkState only = store.link("");
+        if (only != null && only.copyNumber() >= latest.firstCopyNumber()) {
+            servers.addAll(only.servers());
+        }
+        return servers;
+    }
+
+    /** The servers of each shard that an earlier runner followed. */
+    private static Map<String, List<Server>> storedShards(RunnerStore store) throws IOException {
+        Map<String, List<Server>> shards = new HashMap<>();
+        for (String name : store.shards()) {
+            LinkState found = store.link(name);
+            shards.put(name, found == null ? List.of() : found.servers());
+        }
+        return shards;
+    }
+
+    /** Lets each shard that is to be followed have one link. */
+    private void reconcile(FollowPlan latest, UpstreamKind kind, Members members) {
         // a new runner begins with the links of the earlier one
         boolean waits = links.isEmpty() ? !members.shards().isEmpty() && !lostShards.followed().isEmpty()
                 : !departures.allow(members, services.clock().nanos(), links.values(), lostShards);
         Map<String, UpstreamShard> shards = shardLinks.assign(waits ? lostShards.followed() : lostShards.next(members));
         keepOnly(shards.keySet());
-        for (Map.Entry<String, UpstreamShard> each : shards.entrySet()) {
-            Link known = links.get(each.getKey());
+        shards.forEach((name, shard) -> {
+            Link known = links.get(name);
             if (known == null) {
-                Link begun = new Link(latest, each.getKey(), shardLinks.isNew(each.getKey()), each.getValue(), copyNumbers(), services,
-                        folder);
-                links.put(each.getKey(), begun);
+                Link begun = new Link(latest, kind, name, shardLinks.isNew(name), shard, copyNumbers(), services, folder);
+                links.put(name, begun);
                 begun.start();
             } else {
-                known.told(each.getValue());
+                known.told(shard);
             }
-        }
-        boolean ticks = services.clock().nanos() - tickedNanos >= TICK_NANOS;
-        tickedNanos = ticks ? services.clock().nanos() : tickedNanos;
+        });
         for (Link link : links.values()) {
             link.compare(lostShards);
             link.measureLag();
-            if (ticks) {
-                link.tick();
-                if (link.shard().isPart()) {
-                    present.learn(link.servers());
-                } else {
-                    present.only(link.servers());
-                }
+        }
+    }
+
+    /** The work of each second. */
+    private void tick(FollowPlan latest, UpstreamKind kind, UpstreamTopology present) throws IOException {
+        tickedNanos = services.clock().nanos();
+        for (Link link : links.values()) {
+            link.tick();
+            if (link.shard().isPart()) {
+                present.learn(link.servers());
+            } else {
+                present.only(link.servers());
             }
         }
-        // a next runner must know each shard whose keys the cluster has
-        if (ticks || upstreamStored == null || !upstreamStored.slots().equals(UpstreamShard.text(lostShards.followed()))) {
-            storeUpstream(latest, present.known());
-        }
-        if (ticks && !latest.isOfPair()) {
-            recovery.poll(latest, links.values().stream().map(Link::servers).toList());
+        storeUpstream(latest, present);
+        kind.tick(latest, links.values());
+    }
+
+    private void storeUpstream(FollowPlan latest, UpstreamTopology present) throws IOException {
+        UpstreamState state = new UpstreamState(latest.firstCopyNumber(), present.known(), lostShards.followed(), lostShards.emptied());
+        if (!state.equals(upstreamStored)) {
+            try (RunnerStore store = services.store(latest)) {
+                store.write(state);
+                upstreamStored = state;
+            }
         }
     }
 
@@ -207,37 +245,6 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** What an earlier runner of this plan has stored about the whole upstream, or null. */
-    private @Nullable State storedUpstream(FollowPlan latest) throws IOException {
-        try (StoredLink stored = storedServers(latest.standaloneServer())) {
-            State found = stored.read();
-            return found == null || found.copyNumber() != latest.firstCopyNumber() ? null : found;
-        }
-    }
-
-    /** The servers that an earlier runner knew. The one that the plan names may have failed. */
-    private List<Server> storedServers(FollowPlan latest, @Nullable State upstream) throws IOException {
-        try (StoredLink only = new StoredLink(services.commands().get(), FollowPlan.home(latest.standaloneServer()), "")) {
-            return Stream.of(upstream, only.read()).filter(state -> state != null && state.copyNumber() >= latest.firstCopyNumber())
-                    .flatMap(state -> state.servers().stream()).toList();
-        }
-    }
-
-    /** The servers of each shard that an earlier runner followed. */
-    private Map<String, List<Server>> storedShards(FollowPlan latest) throws IOException {
-        Map<String, List<Server>> shards = new HashMap<>();
-        int home = FollowPlan.home(latest.standaloneServer());
-        try (StoredLink all = storedServers(latest.standaloneServer())) {
-            for (String name : all.shards()) {
-                try (StoredLink stored = new StoredLink(services.commands().get(), home, name)) {
-                    State found = stored.read();
-                    shards.put(name, found == null ? List.of() : found.servers());
-                }
-            }
-        }
-        return shards;
-    }
-
     private CopyNumbers copyNumbers() {
         CopyNumbers present = copyNumbers;
         if (present == null) {
@@ -245,20 +252,6 @@ public final class Runner implements AutoCloseable {
             copyNumbers = present;
         }
         return present;
-    }
-
-    private void storeUpstream(FollowPlan latest, List<Server> servers) throws IOException {
-        State state = new State(latest.firstCopyNumber(), "", 0, 0, servers, UpstreamShard.text(lostShards.followed()), lostShards.emptied(), "");
-        if (!state.equals(upstreamStored)) {
-            try (StoredLink stored = storedServers(latest.standaloneServer())) {
-                stored.write(state);
-                upstreamStored = state;
-            }
-        }
-    }
-
-    private StoredLink storedServers(int standaloneServer) {
-        return new StoredLink(services.commands().get(), FollowPlan.home(standaloneServer), UPSTREAM);
     }
 
     /** Ends the links with other names than these, and those that have ended by themselves. */
@@ -272,41 +265,27 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Whether this node is the runner of a plan that is in force. */
-    boolean runs(@Nullable FollowPlan latest) {
+    public boolean runs(@Nullable FollowPlan latest) {
         return latest != null && latest.isInForce() && services.view().get().isMine(FollowPlan.home(latest.standaloneServer()));
     }
 
-    Completeness completeness() {
-        return completeness;
-    }
-
     /** The links of this node; empty if it is not the runner. */
-    Collection<Link> links() {
+    public Collection<Link> links() {
         return links.values();
     }
 
     /** Whether the cluster has all slots of the upstream from their present owners. */
-    boolean isSettled() {
+    public boolean isSettled() {
         return topology != null && links.values().stream().allMatch(Link::hasAllSlots);
     }
 
-    /** Lets the cluster take over from the upstream. Returns a JSON document. Waits for some seconds at most. */
-    String takeOver(boolean writersStopped) throws IOException {
-        FollowPlan latest = plan;
-        List<Link> all = List.copyOf(links.values());
-        if (latest == null || !latest.isInForce() || all.isEmpty() || !isSettled()) {
-            throw new IOException("this node does not follow all primaries of the source at this moment");
-        }
-        return takeOver.run(latest, all, writersStopped);
-    }
-
     /** What needs the keys to stay as they are. */
-    interface LastStep<T> {
+    public interface LastStep<T> {
         T take(List<Link> ended) throws IOException;
     }
 
     /** Ends the links, and takes a step. If the plan is still in force after that, new links continue from their stored states. */
-    <T> T withoutLinks(LastStep<T> step) throws IOException {
+    public <T> T withoutLinks(LastStep<T> step) throws IOException {
         polling.lock();
         try {
             List<Link> ended = List.copyOf(links.values());
@@ -318,7 +297,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Allows a new copy to each link that is held. Returns their number. */
-    int copyAgain() {
+    public int copyAgain() {
         int released = lostShards.release();
         for (Link link : links.values()) {
             released += link.copyAgain() ? 1 : 0;
@@ -327,15 +306,15 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Why this node has no links although it is the runner, or null. */
-    @Nullable String problem() {
+    public @Nullable String problem() {
         UpstreamTopology present = topology;
         String reason = present == null ? reasonToWait : present.problem();
         return reason == null ? failure : reason;
     }
 
-    /** Why the upstream still refuses writes after a take-over that has failed, or null. */
-    @Nullable String doubt() {
-        return undoCheck.doubt(plan);
+    /** Why this runner does not keep up while its links have these states; null if it does. */
+    public @Nullable String stall(List<LinkStatus> states) {
+        return states.isEmpty() ? problem() : LinkStatus.stall(states);
     }
 
     @Override

@@ -11,7 +11,7 @@ import java.util.Set;
  * Finds the link of each shard of the upstream. A link stays with its shard when slots move, and when a replica becomes the primary. For
  * one thread.
  */
-final class ShardLinks {
+public final class ShardLinks {
 
     private static final int ID_CHARS = 8;
 
@@ -73,7 +73,7 @@ final class ShardLinks {
     }
 
     /** The name for the link to a new shard. */
-    static String newName(UpstreamShard shard, Set<String> used) {
+    public static String newName(UpstreamShard shard, Set<String> used) {
         if (!shard.isPart()) {
             return "";
         }

@@ -4,19 +4,19 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** Wakes a thread that waits for any of several events. An event that comes before the thread waits is not lost. */
-final class Signal {
+public final class Signal {
 
     private final Semaphore events = new Semaphore(0);
 
     /** Reports an event. From any thread. */
-    void raise() {
+    public void raise() {
         if (events.availablePermits() == 0) {
             events.release();
         }
     }
 
     /** Waits for the next event, or until the time is over. */
-    void await(long timeoutMs) throws InterruptedException {
+    public void await(long timeoutMs) throws InterruptedException {
         events.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
         events.drainPermits();
     }

@@ -5,18 +5,18 @@ import io.granary.slots.SlotSet;
 import java.util.Arrays;
 
 /** The numbers of the copies of all slots as text, such as {@code 0-5460:17 5462-5462:19}. */
-final class SlotCopies {
+public final class SlotCopies {
 
     private SlotCopies() {}
 
     /** The same number for some slots. */
-    static long[] of(SlotSet slots, long copyNumber) {
+    public static long[] of(SlotSet slots, long copyNumber) {
         long[] copyNumbers = new long[Slot.COUNT];
         slots.forEach(slot -> copyNumbers[slot] = copyNumber);
         return copyNumbers;
     }
 
-    static String text(long[] copyNumbers) {
+    public static String text(long[] copyNumbers) {
         StringBuilder text = new StringBuilder();
         int first = 0;
         for (int slot = 1; slot <= copyNumbers.length; slot++) {

@@ -19,9 +19,6 @@ import io.granary.slots.packed.NativeBytes;
  */
 record Target(int standaloneServer, boolean isPart, boolean isStandby, Router router) {
 
-    /** The slot of a link's own keys if the cluster gets the copy. */
-    static final int CLUSTER_HOME = FollowPlan.home(-1);
-
     Target(FollowPlan plan, UpstreamShard shard) {
         this(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart(), plan.isOfPair(), new Router());
     }

@@ -2,10 +2,8 @@ package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.Site;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
-import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -28,10 +26,11 @@ import org.jspecify.annotations.Nullable;
  * The primary that is followed, and its replicas. If the primary fails, one of them takes its place, and continues its replication log. The
  * runner knows them from INFO.
  */
-final class UpstreamServers implements AutoCloseable {
+public final class UpstreamServers implements AutoCloseable {
 
     private static final int KNOWN_MAX = 32;
     private static final int ANSWER_MS = 2000;
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
     /**
      * How long a server is remembered that is no replica any more. It may be the next primary: an operator promotes it, and then ends the
      * former one. Later it may have become an independent copy.
@@ -40,21 +39,21 @@ final class UpstreamServers implements AutoCloseable {
     private static final Pattern KEYS = Pattern.compile("^keys=(\\d{1,18})");
 
     /** The address of a server as INFO writes it. */
-    record Server(String host, int port) {
+    public record Server(String host, int port) {
 
         /** Returns null if this is no address. Tools that copy the data have port 0. */
-        static @Nullable Server of(@Nullable String host, @Nullable String port) {
+        public static @Nullable Server of(@Nullable String host, @Nullable String port) {
             return host == null || host.isEmpty() || port == null || !port.matches("[1-9]\\d{0,4}") ? null
                     : new Server(host, Integer.parseInt(port));
         }
 
         /** Addresses with spaces between them. */
-        static String text(List<Server> servers) {
+        public static String text(List<Server> servers) {
             return servers.stream().map(Server::toString).collect(Collectors.joining(" "));
         }
 
         /** Reads what {@link #text} has written. */
-        static List<Server> parse(String text) {
+        public static List<Server> parse(String text) {
             List<Server> servers = new ArrayList<>();
             for (String each : text.split(" ")) {
                 int colon = each.lastIndexOf(':');
@@ -66,7 +65,7 @@ final class UpstreamServers implements AutoCloseable {
             return servers;
         }
 
-        InetSocketAddress address() {
+        public InetSocketAddress address() {
             return new InetSocketAddress(host, port);
         }
 
@@ -77,10 +76,10 @@ final class UpstreamServers implements AutoCloseable {
     }
 
     /** A server with the role of a primary, and its reply to INFO. */
-    record Primary(Server server, Map<String, String> facts) {
+    public record Primary(Server server, Map<String, String> facts) {
 
         /** Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut. */
-        static final String FORMER_IDS = "site_former_replids";
+        public static final String FORMER_IDS = "site_former_replids";
 
         /** Its replication ID. */
         String id() {
@@ -118,8 +117,7 @@ final class UpstreamServers implements AutoCloseable {
 
     private final FollowPlan plan;
     private final LinkServices services;
-    /** Null unless the upstream is the other site of a pair. */
-    private final @Nullable OtherSite otherSite;
+    private final UpstreamKind.Questions questions;
     /** The server that the upstream, or the operator, has named as the primary. It need not know the replication ID of the copy. */
     private volatile Server named;
     /** The present primary first. */
@@ -132,10 +130,10 @@ final class UpstreamServers implements AutoCloseable {
     /** The forgotten servers that were primaries with the history of the present one at that time. */
     private final Set<Server> promoted = new CopyOnWriteArraySet<>();
 
-    UpstreamServers(FollowPlan plan, UpstreamShard shard, LinkServices services) {
+    UpstreamServers(FollowPlan plan, UpstreamKind.Questions questions, UpstreamShard shard, LinkServices services) {
         this.plan = plan;
         this.services = services;
-        otherSite = OtherSite.of(plan, services);
+        this.questions = questions;
         named = shard.servers().getFirst();
         known = List.copyOf(shard.servers());
     }
@@ -187,7 +185,7 @@ final class UpstreamServers implements AutoCloseable {
                 continue;
             }
             try {
-                Map<String, String> facts = plan.isOfPair() ? askOfPair(server) : ask(server, "default");
+                Map<String, String> facts = questions.identify(server);
                 if (isLoading(facts)) {
                     reasons.add(server + " loads its data");
                     continue;
@@ -222,8 +220,7 @@ final class UpstreamServers implements AutoCloseable {
         Server server = present();
         shuttingDown = false;
         try {
-            Map<String, String> facts = otherSite == null ? pollServer(server)
-                    : facts(otherSite.order(server, "INFO", "server", "persistence", "replication"));
+            Map<String, String> facts = questions.poll(server);
             if (isPrimary(facts)) {
                 shuttingDown = facts.containsKey("shutdown_in_milliseconds");
                 return remember(new Primary(server, facts));
@@ -234,18 +231,7 @@ final class UpstreamServers implements AutoCloseable {
         return null;
     }
 
-    private Map<String, String> pollServer(Server server) throws IOException {
-        try (NodeConnection connection = open(server, plan, services)) {
-            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO"));
-            if (isPrimary(facts) && "0".equals(facts.get("master_repl_offset"))) {
-                // the runner cannot keep a byte back from an empty log (see Intake). WAIT adds a GETACK to it
-                connection.ask(ANSWER_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
-            }
-            return facts;
-        }
-    }
-
-    private static boolean isPrimary(Map<String, String> facts) {
+    public static boolean isPrimary(Map<String, String> facts) {
         return "master".equals(facts.get("role")) && facts.containsKey("master_repl_offset") && !isLoading(facts);
     }
 
@@ -269,45 +255,31 @@ final class UpstreamServers implements AutoCloseable {
         }
     }
 
-    private Map<String, String> askOfPair(Server server) throws IOException {
-        try (NodeConnection connection = open(server, plan, services)) {
-            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "persistence", "replication", "following"));
-            requireActiveSite(facts, services);
-            return facts;
-        }
-    }
-
-    /** Fails unless INFO comes from the site that this one follows. During a planned switch, that site has the next epoch already. */
-    static void requireActiveSite(Map<String, String> facts, LinkServices services) throws IOException {
-        Site site = services.following().site();
-        if (site == null || !site.pair().id().equals(facts.get("site_pair"))) {
-            throw new IOException("it does not belong to this pair");
-        }
-        String epoch = facts.get("site_epoch");
-        if (!Long.toString(site.epoch()).equals(epoch) && !Long.toString(site.epoch() + 1).equals(epoch)) {
-            throw new IOException("it is in epoch " + epoch + ", and this site in epoch " + site.epoch());
-        }
-    }
-
     private Map<String, String> ask(Server server, String section) throws IOException {
         try (NodeConnection connection = open(server, plan, services)) {
             return facts(connection.order(ANSWER_MS, "INFO", section));
         }
     }
 
-    private static NodeConnection open(Server server, FollowPlan plan, LinkServices services) throws IOException {
+    public static NodeConnection open(Server server, FollowPlan plan, LinkServices services) throws IOException {
         return services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
     }
 
     /** The lines {@code name:value} of INFO. */
-    static Map<String, String> facts(String info) {
+    public static Map<String, String> facts(String info) {
         return info.lines().filter(line -> line.indexOf(':') > 0)
                 .collect(Collectors.toMap(line -> line.substring(0, line.indexOf(':')), line -> line.substring(line.indexOf(':') + 1),
                         (first, _) -> first));
     }
 
+    /** 602 for 6.2. A version that cannot be read counts as new. */
+    public static int version(@Nullable String text) {
+        Matcher found = VERSION.matcher(text == null ? "" : text);
+        return found.matches() ? 100 * Integer.parseInt(found.group(1)) + Integer.parseInt(found.group(2)) : Integer.MAX_VALUE;
+    }
+
     /** The replicas that INFO of a server lists. */
-    static List<Server> replicas(Map<String, String> facts) {
+    public static List<Server> replicas(Map<String, String> facts) {
         return facts.entrySet().stream().filter(fact -> fact.getKey().matches("(slave|owner_copy)\\d+"))
                 .map(fact -> Server.of(field(fact.getValue(), "ip"), field(fact.getValue(), "port"))).filter(Objects::nonNull).toList();
     }
@@ -335,7 +307,7 @@ final class UpstreamServers implements AutoCloseable {
     }
 
     /** Whether a server answers as a primary that was a replica of the one with a replication ID. */
-    static boolean isPromoted(Server server, String history, FollowPlan plan, LinkServices services) {
+    public static boolean isPromoted(Server server, String history, FollowPlan plan, LinkServices services) {
         try (NodeConnection connection = open(server, plan, services)) {
             Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "replication"));
             return "master".equals(facts.get("role")) && new Primary(server, facts).succeeds(history);
@@ -356,8 +328,6 @@ final class UpstreamServers implements AutoCloseable {
 
     @Override
     public void close() {
-        if (otherSite != null) {
-            otherSite.close();
-        }
+        questions.close();
     }
 }

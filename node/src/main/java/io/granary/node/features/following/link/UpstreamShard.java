@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * @param slots the slots that it owns
  * @param servers the primary, and then its replicas
  */
-record UpstreamShard(String id, SlotSet slots, List<Server> servers) {
+public record UpstreamShard(String id, SlotSet slots, List<Server> servers) {
 
     /** The beginning of the names of links to shards. */
     static final String PREFIX = "shard-";

@@ -145,7 +145,8 @@ final class UpstreamSlots implements AutoCloseable {
                 next();
             }
             connection.send(RequestEncoder.encode("INFO", "server"));
-            hasExpiryTimes = UpstreamWrites.version(UpstreamServers.facts(next().text()).get("redis_version")) >= VERSION_WITH_EXPIRY_TIMES;
+            hasExpiryTimes = UpstreamServers.version(UpstreamServers.facts(next().text()).get("redis_version"))
+                    >= VERSION_WITH_EXPIRY_TIMES;
             lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
             connection.send(RequestEncoder.encode("INFO", "keyspace"));
             databases = databases(next());

@@ -1,10 +1,7 @@
 package io.granary.node.features.following.link;
 
-import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamServers.Server;
-import io.granary.node.network.Login;
-import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Uncaught;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -22,10 +19,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Which primaries the upstream has, and which slots each of them owns. The upstream is asked once a second. */
-final class UpstreamTopology implements AutoCloseable {
+public final class UpstreamTopology implements AutoCloseable {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final int ANSWER_MS = 2000;
     private static final int KNOWN_MAX = 1000;
     /** The position of the first slot in a line of CLUSTER NODES. */
     private static final int FIRST_SLOT = 8;
@@ -34,8 +30,7 @@ final class UpstreamTopology implements AutoCloseable {
 
     private final FollowPlan plan;
     private final LinkServices services;
-    /** Null unless the upstream is the other site of a pair. */
-    private final @Nullable OtherSite otherSite;
+    private final UpstreamKind.Questions questions;
     private final Set<Server> known = new LinkedHashSet<>();
     private long askedNanos;
     private boolean asking;
@@ -50,15 +45,15 @@ final class UpstreamTopology implements AutoCloseable {
      * @param alive the IDs of its nodes that have not failed, also of those without slots
      * @param failed the IDs of its other nodes
      */
-    record Members(List<UpstreamShard> shards, Set<String> alive, Set<String> failed) {
+    public record Members(List<UpstreamShard> shards, Set<String> alive, Set<String> failed) {
 
         /** Reads the answer to CLUSTER NODES, as {@link UpstreamTopology#parse} does. */
-        static Members of(String nodes, Server asked) throws IOException {
+        public static Members of(String nodes, Server asked) throws IOException {
             return of(nodes, parse(nodes, asked));
         }
 
         /** The same for an active site. Its failed replicas belong to their shards: one may return and take over while the line is cut. */
-        static Members ofSite(String nodes, Server asked) throws IOException {
+        public static Members ofSite(String nodes, Server asked) throws IOException {
             return of(nodes, parse(nodes, asked, UNKNOWN));
         }
 
@@ -71,10 +66,10 @@ final class UpstreamTopology implements AutoCloseable {
     }
 
     /** @param earlier the servers that an earlier runner knew */
-    UpstreamTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
+    UpstreamTopology(FollowPlan plan, UpstreamKind.Questions questions, LinkServices services, List<Server> earlier) {
         this.plan = plan;
         this.services = services;
-        otherSite = OtherSite.of(plan, services);
+        this.questions = questions;
         known.add(new Server(plan.host(), plan.port()));
         known.addAll(earlier);
         askedNanos = services.clock().nanos() - PERIOD_NANOS;
@@ -153,35 +148,14 @@ final class UpstreamTopology implements AutoCloseable {
     }
 
     private Members ask(Server server) throws IOException {
-        if (otherSite != null) {
-            UpstreamServers.requireActiveSite(UpstreamServers.facts(otherSite.order(server, "INFO", "following")), services);
-            return Members.ofSite(otherSite.order(server, "CLUSTER", "NODES"), server);
-        }
-        try (NodeConnection connection = services.nodes().openServer(
-                server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
-            if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
-                // this may be a replica: the link finds the primary
-                return new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of());
-            }
-            Members members = Members.of(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
-            requireOther(members.shards(), server);
-            return members;
-        }
+        Members told = questions.members(server);
+        // a server without cluster mode may be a replica: the link finds the primary
+        return told == null ? new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of()) : told;
     }
 
     @Override
     public void close() {
-        if (otherSite != null) {
-            otherSite.close();
-        }
-    }
-
-    /** A cluster that followed itself would delete its keys. */
-    private void requireOther(List<UpstreamShard> shards, Server server) throws IOException {
-        ClusterView view = services.view().get();
-        if (view.nodes().stream().anyMatch(node -> shards.stream().anyMatch(shard -> shard.id().equals(node.id().hex())))) {
-            throw new IOException(server + " is a node of this cluster, which cannot follow itself");
-        }
+        questions.close();
     }
 
     /**
@@ -220,7 +194,7 @@ final class UpstreamTopology implements AutoCloseable {
     }
 
     /** The slots of the server that has answered CLUSTER NODES. Fails if some of them are moving key by key. */
-    static SlotSet own(String nodes) throws IOException {
+    public static SlotSet own(String nodes) throws IOException {
         for (String line : nodes.lines().toList()) {
             String[] words = line.split(" ");
             if (words.length >= FIRST_SLOT && words[2].contains("myself")) {

@@ -13,8 +13,10 @@
  *
  * <p>If the upstream is a cluster, there is a link for each of its primaries. {@code MovedSlots} explains what happens when its slots move.
  *
- * <p>{@code StoredLink} keeps this place in the cluster itself, in a slot whose owner is the runner. So another node continues after a
+ * <p>{@code RunnerStore} keeps this place in the cluster itself, in a slot whose owner is the runner. So another node continues after a
  * failover.
+ *
+ * <p>This package sees the packages {@code pair} and {@code takeover} only as an {@code UpstreamKind}.
  */
 @NullMarked
 package io.granary.node.features.following.link;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
@@ -26,7 +27,7 @@ class FollowAfterRestartTest {
 
     private static final int KEYS = 20;
     private static final int CHANGES = 200;
-    private static final String LINK = new String(ReservedNames.link(Target.CLUSTER_HOME), StandardCharsets.US_ASCII);
+    private static final String LINK = new String(ReservedNames.link(FollowPlan.CLUSTER_HOME), StandardCharsets.US_ASCII);
 
     private SourceNode source;
     private EmbeddedCluster cluster;

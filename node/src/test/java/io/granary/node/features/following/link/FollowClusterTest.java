@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
@@ -102,12 +103,12 @@ class FollowClusterTest {
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
                 for (int round = 0; round < ROUNDS; round++) {
-                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst()
+                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)).findFirst()
                             .orElseThrow();
                     move(source, round % 2, 1 - round % 2);
                     runner.stop();
                     await().atMost(LONG).until(() -> target.nodes().stream().filter(EmbeddedNode::isRunning)
-                            .anyMatch(node -> node.view().isMine(Target.CLUSTER_HOME)));
+                            .anyMatch(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)));
                     runner.start();
                     target.awaitOk();
                 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.simulation.Simulated;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 class InterruptedFollowingTest {
 
     private static final int KEYS = 20;
-    private static final String LINK = new String(ReservedNames.link(Target.CLUSTER_HOME), StandardCharsets.US_ASCII);
+    private static final String LINK = new String(ReservedNames.link(FollowPlan.CLUSTER_HOME), StandardCharsets.US_ASCII);
 
     /** Its connection stays open, as that to a machine without power. No later change comes for its slots. */
     @Simulated

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.simulation.Simulated;
@@ -198,7 +199,7 @@ class KeptCopyTest {
         follow();
         try (EmbeddedCluster other = server("--replicaof", "127.0.0.1 " + source.port())) {
             EmbeddedNode replica = other.node(0);
-            String link = new String(ReservedNames.link(Target.CLUSTER_HOME), StandardCharsets.US_ASCII);
+            String link = new String(ReservedNames.link(FollowPlan.CLUSTER_HOME), StandardCharsets.US_ASCII);
             soon(() -> {
                 // the cluster stores the servers of the source together with the next change
                 ask(source, "INCR", "counter");

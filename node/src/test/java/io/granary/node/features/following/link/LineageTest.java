@@ -3,7 +3,6 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.persistence.disk.FileDisk;
@@ -36,7 +35,7 @@ class LineageTest {
             }
         }
         Lineage ofNextRunner = new Lineage();
-        ofNextRunner.inherit(new State(1, "first", 1100, 0, List.of(), "", "", lineage.text()));
+        ofNextRunner.inherit(new LinkState(1, "first", 1100, 0, List.of(), "", "", lineage.text()));
         for (Lineage each : List.of(lineage, ofNextRunner)) {
             assertThat(each.accepts(primary("second", "first", 1040))).isTrue();
             assertThat(each.accepts(primary("second", "first", 1030))).isFalse();
@@ -46,7 +45,7 @@ class LineageTest {
 
     @Test
     void theOperatorAllowsOnlyTheRunOfTheServerThatWasRefused() throws IOException {
-        lineage.inherit(new State(1, "first", 100, 0, List.of()));
+        lineage.inherit(new LinkState(1, "first", 100, 0, List.of(), "", "", ""));
         Primary restarted = primary("second", "", 0);
         assertThatThrownBy(() -> lineage.require(restarted)).hasMessageContaining("may have lost its data");
 
@@ -58,7 +57,7 @@ class LineageTest {
 
     @Test
     void aRestartBetweenInfoAndPsyncBeginsNoCopy() {
-        lineage.inherit(new State(1, "first", 100, 0, List.of()));
+        lineage.inherit(new LinkState(1, "first", 100, 0, List.of(), "", "", ""));
         assertThatThrownBy(() -> lineage.admit(primary("first", "", 0), "second")).hasMessageContaining("has just changed");
     }
 }

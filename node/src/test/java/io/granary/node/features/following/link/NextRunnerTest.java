@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
@@ -19,7 +20,7 @@ class NextRunnerTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
     private static final String REPLICAS = "min-replicas-to-write";
-    private static final String KEY = "{" + new SlotTags().of(Target.CLUSTER_HOME) + "}new";
+    private static final String KEY = "{" + new SlotTags().of(FollowPlan.CLUSTER_HOME) + "}new";
 
     @Simulated
     @Tag("system")
@@ -52,7 +53,7 @@ class NextRunnerTest {
             }
             first.stop();
             await().atMost(LONG).until(() ->
-                    cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
+                    cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(FollowPlan.CLUSTER_HOME)));
             first.start();
             cluster.awaitOk();
             await().atMost(LONG).until(() -> status(runner(cluster)).contains("\"ended\""));
@@ -62,7 +63,7 @@ class NextRunnerTest {
     }
 
     private static EmbeddedNode runner(EmbeddedCluster cluster) {
-        return cluster.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst().orElseThrow();
+        return cluster.nodes().stream().filter(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)).findFirst().orElseThrow();
     }
 
     /** The replica of the runner takes its place. */
@@ -71,7 +72,7 @@ class NextRunnerTest {
         EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst()
                 .orElseThrow();
         ask(replica, "CLUSTER", "FAILOVER");
-        await().atMost(LONG).until(() -> replica.view().isMine(Target.CLUSTER_HOME) && !before.view().isMine(Target.CLUSTER_HOME));
+        await().atMost(LONG).until(() -> replica.view().isMine(FollowPlan.CLUSTER_HOME) && !before.view().isMine(FollowPlan.CLUSTER_HOME));
         cluster.awaitOk();
     }
 

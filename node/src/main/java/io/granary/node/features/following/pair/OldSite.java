@@ -1,0 +1,103 @@
+package io.granary.node.features.following.pair;
+
+import io.granary.node.features.following.Site;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.features.following.link.Parallel;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.network.NodeConnection;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The nodes of the site that gives up its writes in a {@link SiteSwitch}, as the runner of the other site sees them. For one thread. */
+final class OldSite implements AutoCloseable {
+
+    /** A node closes only within this time after its answer to {@link #ask}. A request may wait for a long time in a line that is cut. */
+    private static final long CLOSE_WITHIN_MS = 5000;
+    private static final int ANSWER_MS = 3000;
+
+    private final LinkServices services;
+    private final Site site;
+    private final String id;
+    private final long epoch;
+    private final Map<Server, NodeConnection> connections = new ConcurrentHashMap<>();
+
+    /** @param epoch the one that the switch begins */
+    OldSite(Site site, long epoch, LinkServices services) {
+        this.services = services;
+        this.site = site;
+        this.epoch = epoch;
+        id = site.pair().id();
+    }
+
+    /** Asks the nodes that have answered in a round, and changes nothing. */
+    List<SwitchReport> ask(Round round) throws IOException {
+        return atEach(round.reports(), SiteReport::server, _ -> SwitchCommand.request(id, epoch, "ASK"));
+    }
+
+    /** Lets the nodes refuse writes. The offsets in their answers are final. */
+    List<SwitchReport> closeNodes(List<SwitchReport> asked) throws IOException {
+        return atEach(asked, report -> report.site().server(),
+                report -> SwitchCommand.request(id, epoch, "CLOSE", Long.toString(report.unixMs() + CLOSE_WITHIN_MS)));
+    }
+
+    /** Takes the last users, functions, indexes and settings. Each node may have changed them a moment before it was closed. */
+    void bringDocument(FollowedDocument document, List<SwitchReport> closed) throws IOException {
+        document.catchUp(site, closed.stream().map(report -> connections.get(report.site().server())).toList(), ANSWER_MS);
+    }
+
+    /** Lets the site follow from a point on. The server is any of its nodes. */
+    void follow(Server server, SwitchPoint point) throws IOException {
+        order(server, SwitchCommand.request(id, epoch, "FOLLOW", point.text()));
+    }
+
+    /**
+     * Sends a request to some nodes at the same time. Fails unless each slot has one owner among the answers, and all nodes have answered
+     * that could become an owner.
+     */
+    private <T> List<SwitchReport> atEach(List<T> targets, Function<T, Server> address, Function<T, String[]> request) throws IOException {
+        List<SwitchReport> reports = new CopyOnWriteArrayList<>();
+        List<String> failures = new CopyOnWriteArrayList<>();
+        Parallel.atEach(targets, services.faults(), target -> {
+            Server server = address.apply(target);
+            try {
+                reports.add(SwitchReport.parse(server, order(server, request.apply(target))));
+            } catch (IOException failure) {
+                failures.add(" (" + server + ": " + failure.getMessage() + ")");
+            }
+        });
+        String reason = failures.isEmpty() ? "" : failures.getFirst();
+        if (!new Round(0, reports.stream().map(SwitchReport::site).toList()).coversAllSlots()) {
+            throw new IOException("not each slot of the other site has one primary that answers" + reason);
+        }
+        Set<String> answered = reports.stream().map(report -> report.site().node()).collect(Collectors.toSet());
+        if (!reports.stream().filter(SwitchReport::isOwner).allMatch(owner -> answered.containsAll(owner.living()))) {
+            throw new IOException("a node of the other site does not answer, and is not marked as failed" + reason);
+        }
+        return reports.stream().sorted(Comparator.comparing(report -> report.site().node())).toList();
+    }
+
+    private String order(Server server, String... words) throws IOException {
+        return connection(server).order(ANSWER_MS, words);
+    }
+
+    private NodeConnection connection(Server server) throws IOException {
+        NodeConnection connection = connections.get(server);
+        if (connection == null) {
+            connection = SiteReport.open(server, site.pair(), services);
+            connections.put(server, connection);
+        }
+        return connection;
+    }
+
+    @Override
+    public void close() {
+        connections.values().forEach(NodeConnection::close);
+    }
+}

@@ -1,0 +1,165 @@
+package io.granary.node.features.following.pair;
+
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowCommands;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.Loss;
+import io.granary.node.features.following.Pair;
+import io.granary.node.features.following.PlanChanges;
+import io.granary.node.features.following.Site;
+import io.granary.node.features.following.link.Answers;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.system.Deadline;
+import io.granary.resp.Frame;
+import io.granary.slots.command.Arguments;
+import io.granary.slots.command.Body;
+import io.granary.slots.command.Errors;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The subcommands of CLUSTER FOLLOW for a pair. A node of 0.2.0 answers each of them with a syntax error.
+ *
+ * <pre>
+ * PAIR host port [options] STANDBY host port [options]    makes this cluster the standby of the first address. The second address is how
+ *                                                         that site reaches this one. The options are TLS and AUTH username password
+ * ACCEPT NEW|RENEW words                                  the same at the other site, with the words of its {@link Pair}
+ * SITE                                                    a {@link SiteReport} of this node
+ * SITE id                                                 the same, as soon as this node knows the pair
+ * SITE id epoch                                           the same, and confirms that the other site has no later epoch
+ * EPOCH id epoch [loss]                                   this node begins an epoch
+ * REJOIN epoch                                            a closed site follows, with a new copy
+ * OPEN                                                    confirms the epoch of an active site without the other one
+ * </pre>
+ */
+final class PairCommands {
+
+    private static final int ANSWER_MS = 5000;
+    private static final int PAIR_MS = 30_000;
+    private static final int POLL_MS = 20;
+
+    private final LinkServices services;
+    private final Following following;
+    private final PlanChanges plans;
+    private final Pairing pairing;
+    private final Answers answers;
+    private final BooleanSupplier keepsUp;
+
+    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, BooleanSupplier keepsUp) {
+        this.keepsUp = keepsUp;
+        this.services = services;
+        this.plans = plans;
+        following = services.following();
+        pairing = new Pairing(services, plans, watch);
+        answers = new Answers(services);
+    }
+
+    Map<String, Body<NodeCall>> subcommands() {
+        return Map.of("PAIR", this::pair, "ACCEPT", this::accept, "SITE", this::site, "EPOCH", this::epoch, "REJOIN", this::rejoin, "OPEN", this::open);
+    }
+
+    private void pair(NodeCall call) {
+        int standby = 5;
+        while (standby < call.argc() && !call.is(standby, "STANDBY")) {
+            standby += call.is(standby, "AUTH") ? 3 : 1;
+        }
+        FollowPlan here = FollowCommands.plan(call, standby + 1, call.argc());
+        FollowPlan there = FollowCommands.plan(call, 3, standby);
+        require(here.standaloneServer() < 0 && here.leaveOut().isEmpty() && there.standaloneServer() < 0 && there.leaveOut().isEmpty());
+        answers.defer(call, PAIR_MS, () -> {
+            pairing.begin(there, here);
+            return Answers.OK;
+        });
+    }
+
+    private void accept(NodeCall call) {
+        Pair pair = Pair.of(Answers.texts(call, 4));
+        if (pair == null || !call.is(3, "NEW") && !call.is(3, "RENEW")) {
+            throw Errors.SYNTAX;
+        }
+        boolean isNew = call.is(3, "NEW");
+        answers.atRunner(call, PAIR_MS, () -> {
+            pairing.accept(pair, isNew);
+            return Answers.OK;
+        });
+    }
+
+    private void site(NodeCall call) {
+        require(call.argc() <= 5);
+        String id = call.argc() > 3 ? call.request().toText(3) : "";
+        long epoch = call.argc() == 5 ? epoch(call, 4) : -1;
+        boolean tls = call.session().profile().secured();
+        answers.defer(call, ANSWER_MS, () -> {
+            if (epoch >= 0) {
+                following.confirm(id, epoch);
+            } else if (!id.isEmpty()) {
+                awaitPair(id);
+            }
+            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + (keepsUp.getAsBoolean() ? SiteReport.KEEPS_UP : ""));
+        });
+    }
+
+    private void awaitPair(String id) throws IOException {
+        boolean known = Deadline.inMs(services.clock(), ANSWER_MS).await(TimeUnit.MILLISECONDS.toNanos(POLL_MS), () -> {
+            Site site = following.site();
+            return site != null && site.pair().id().equals(id);
+        });
+        if (!known) {
+            throw new IOException("Node " + services.view().get().myself().address() + " has not heard of the pair");
+        }
+    }
+
+    private void epoch(NodeCall call) {
+        require(call.argc() == 5 || call.argc() == 6);
+        String id = call.request().toText(3);
+        long epoch = epoch(call, 4);
+        Loss loss = call.argc() == 6 ? Loss.parse(call.request().toText(5)) : null;
+        require(call.argc() == 5 || loss != null);
+        answers.defer(call, ANSWER_MS, () -> {
+            following.enter(id, epoch, loss);
+            return Answers.OK;
+        });
+    }
+
+    private void rejoin(NodeCall call) {
+        require(Answers.words(call) == 4);
+        long epoch = epoch(call, 3);
+        answers.atRunner(call, ANSWER_MS, () -> {
+            Site site = following.requireSite();
+            if (site.epoch() != epoch) {
+                throw Errors.err("This site is in epoch " + site.epoch());
+            }
+            following.follow(site.pair().id(), epoch, FollowPlan.copyNumberAt(services.clock().unixMs()));
+            return Answers.OK;
+        });
+    }
+
+    private void open(NodeCall call) {
+        require(call.argc() == 3);
+        answers.defer(call, ANSWER_MS, () -> {
+            Site site = following.requireSite();
+            if (!site.isActive()) {
+                throw Errors.err("This site cannot be opened, because " + site.pair().other() + " is the active one");
+            }
+            if (!plans.enter(site.pair().id(), site.epoch(), site.loss())) {
+                throw new IOException("No other primary of this site has agreed");
+            }
+            return Answers.OK;
+        });
+    }
+
+    private static long epoch(NodeCall call, int argument) {
+        long epoch = Arguments.integer(call.request(), argument);
+        require(epoch >= 0 && epoch < Integer.MAX_VALUE);
+        return epoch;
+    }
+
+    private static void require(boolean valid) {
+        if (!valid) {
+            throw Errors.SYNTAX;
+        }
+    }
+}

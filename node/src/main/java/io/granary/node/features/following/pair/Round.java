@@ -1,0 +1,31 @@
+package io.granary.node.features.following.pair;
+
+import io.granary.node.features.following.Site;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import java.util.List;
+
+/**
+ * The answers of the other site's nodes to one question.
+ *
+ * @param askedMs the time of this node before it sent the first question
+ * @param reports one for each node that has answered, also if it belongs to no pair or to another one
+ */
+record Round(long askedMs, List<SiteReport> reports) {
+
+    /** The answers of the nodes that belong to the pair. */
+    Round of(Site site) {
+        return new Round(askedMs, reports.stream().filter(report -> report.isOf(site)).toList());
+    }
+
+    /** The answers of the primaries that own slots. */
+    List<SiteReport> owners() {
+        return reports.stream().filter(report -> !report.slots().isEmpty()).toList();
+    }
+
+    /** Whether each slot has exactly one owner among the answers. */
+    boolean coversAllSlots() {
+        return reports.stream().mapToInt(report -> report.slots().size()).sum() == Slot.COUNT
+                && reports.stream().map(SiteReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus).equals(SlotSet.ALL);
+    }
+}

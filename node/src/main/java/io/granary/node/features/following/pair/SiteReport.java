@@ -1,0 +1,113 @@
+package io.granary.node.features.following.pair;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.Loss;
+import io.granary.node.features.following.Pair;
+import io.granary.node.features.following.Site;
+import io.granary.node.features.following.SiteState;
+import io.granary.node.features.following.link.Applied;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.features.following.link.UpstreamServers;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.network.NodeConnection;
+import io.granary.slots.SlotSet;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node says about itself and its site: the answer to CLUSTER FOLLOW SITE.
+ *
+ * @param server the address at which the node has answered
+ * @param node its ID in its cluster
+ * @param pair empty if its cluster belongs to no pair
+ * @param state as {@link SiteState#text}, or {@link #NONE}
+ * @param nodes all nodes of its site
+ * @param version changes with what a standby gets from its shared document
+ * @param id its replication ID
+ * @param offset the end of its log
+ * @param slots those that it surely owns: none unless it is a primary that holds its lease
+ * @param keepsUp whether it is the runner of a standby whose copy is complete and current
+ */
+record SiteReport(
+        Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes, String version, String id,
+        long offset, SlotSet slots, boolean keepsUp) {
+
+    /** The state of a node whose cluster belongs to no pair. */
+    static final String NONE = "none";
+    /** The last line of the answer if {@link #keepsUp} holds. */
+    static final String KEEPS_UP = "\nkeeps-up:1";
+
+    /** Connects to a node of the other site, and logs in. */
+    static NodeConnection open(Server server, Pair pair, LinkServices services) throws IOException {
+        return services.nodes().openServer(server.address(), pair.tls(), pair.login());
+    }
+
+    /**
+     * The answer of this node.
+     *
+     * @param leased whether this node has held its lease since the question arrived
+     * @param tls whether the other node uses the ports for TLS
+     */
+    static String text(LinkServices services, boolean leased, boolean tls) {
+        Following following = services.following();
+        // first the state: if it refuses writes, the offset is final
+        SiteState state = following.state();
+        Site site = following.site();
+        Loss loss = site == null ? null : site.loss();
+        ClusterView view = services.view().get();
+        // a slot that is being handed over may have its next owner already
+        SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !services.dispatch().get().condition().holds(slot)) : SlotSet.EMPTY;
+        List<Server> nodes = view.nodes().stream().filter(node -> !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
+                .map(node -> Server.of(node.ip(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
+        return String.join("\n",
+                "node:" + view.myself().id().hex(),
+                "pair:" + (site == null ? "" : site.pair().id()),
+                "epoch:" + (site == null ? 0 : site.epoch()),
+                "state:" + (site == null || state == null ? NONE : state.text()),
+                "loss:" + (loss == null ? "" : loss.text()),
+                "nodes:" + Server.text(nodes),
+                "version:" + services.travelling().version(),
+                "id:" + services.history().ids().id(),
+                "offset:" + services.history().offset(),
+                "slots:" + slots);
+    }
+
+    static SiteReport parse(Server server, String text) throws IOException {
+        Map<String, String> facts = UpstreamServers.facts(text);
+        String slots = facts.getOrDefault("slots", "");
+        try {
+            return new SiteReport(
+                    server, facts.getOrDefault("node", ""), facts.getOrDefault("pair", ""), Long.parseLong(facts.getOrDefault("epoch", "")),
+                    facts.getOrDefault("state", NONE),
+                    Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")), facts.getOrDefault("version", ""),
+                    facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
+                    slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"));
+        } catch (IllegalArgumentException _) {
+            throw new IOException("the answer to CLUSTER FOLLOW SITE cannot be read");
+        }
+    }
+
+    /** Whether the node belongs to the same pair as a site. */
+    boolean isOf(Site site) {
+        return pair.equals(site.pair().id());
+    }
+
+    /** Whether a link has applied all changes that this primary had when it answered. */
+    boolean isIncludedIn(Applied link) {
+        return id.equals(link.id()) && link.checkpoint().place().offset() >= offset && link.checkpoint().slots().containsAll(slots);
+    }
+
+    boolean is(SiteState other) {
+        return state.equals(other.text());
+    }
+
+    /** Whether the node accepts writes. */
+    boolean isActive() {
+        return is(SiteState.ACTIVE);
+    }
+}

@@ -1,0 +1,181 @@
+package io.granary.node.features.following.takeover;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.FollowedCommand;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.features.following.link.Parallel;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.network.NodeConnection;
+import io.granary.node.system.Deadline;
+import io.granary.slots.command.CommandException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Completes or undoes a {@link TakeOver} that has failed, also one of an earlier runner. */
+final class TakeOverRecovery {
+
+    private static final long ASK_AGAIN_NANOS = 20_000_000;
+    private static final int ANSWER_MS = 2000;
+    private static final String TAKING_OVER = "the cluster is taking over";
+
+    private final LinkServices services;
+    private final Decision decision;
+    private final UndoCheck check;
+    private final BooleanSupplier closed;
+
+    /** Held during a take-over, and during a recovery. */
+    private final ReentrantLock turn = new ReentrantLock();
+
+    /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
+    private volatile @Nullable FollowPlan clean;
+
+    /** The last reason why {@link #settle} has failed. Guarded by {@link #turn}. */
+    private String logged = "";
+
+    /** @param closed whether this node stops */
+    TakeOverRecovery(LinkServices services, Decision decision, UndoCheck check, BooleanSupplier closed) {
+        this.services = services;
+        this.decision = decision;
+        this.check = check;
+        this.closed = closed;
+    }
+
+    /** Keeps recoveries and other take-overs away until {@link #endTurn}. Waits a moment for a recovery; returns false if that is too short. */
+    boolean takeTurn() throws IOException {
+        try {
+            return turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+    }
+
+    void endTurn() {
+        turn.unlock();
+    }
+
+    /** A take-over begins to change the upstream. Returns false if the upstream may still have the changes of an earlier one. */
+    boolean needed(FollowPlan plan) {
+        boolean wasClean = plan.equals(clean);
+        clean = null;
+        return wasClean;
+    }
+
+    /** A take-over has undone all its changes. */
+    void notNeeded(FollowPlan plan) {
+        clean = plan;
+    }
+
+    /**
+     * Why this node must not follow the upstream, although it has just become the runner; null if it may. If an earlier runner has decided
+     * to take over, this node completes that.
+     */
+    @Nullable String reasonToWait(FollowPlan plan) throws IOException {
+        if (!turn.tryLock()) {
+            // a decision must not be revoked while this node completes it
+            return TAKING_OVER;
+        }
+        try {
+            clean = null;
+            check.forget();
+            decision.revokeUnlessConfirmed(plan);
+        } finally {
+            turn.unlock();
+        }
+        if (decision.isStored(plan)) {
+            beginToSettle(plan, List.of());
+            return TAKING_OVER;
+        }
+        ClusterView view = services.view().get();
+        List<NodeView> others = view.nodes().stream().filter(node -> node.linked() && !node.id().equals(view.myself().id())).toList();
+        List<NodeView> disagreeing = new CopyOnWriteArrayList<>();
+        Parallel.atEach(others, services.faults(), node -> {
+            if (disagrees(node, plan)) {
+                disagreeing.add(node);
+            }
+        });
+        return disagreeing.isEmpty() ? null
+                : "the nodes do not agree yet whether they follow a server: " + disagreeing.getFirst().address() + " follows none";
+    }
+
+    /**
+     * Asks another node whether it would take steps. If it does not, it has either not heard yet that the plan is in force, and does so in
+     * a moment, or the plan has ended there, and this node will learn that soon.
+     */
+    private boolean disagrees(NodeView node, FollowPlan plan) {
+        return !Deadline.inMs(services.clock(), ANSWER_MS).await(ASK_AGAIN_NANOS, () -> !hasNoPlan(node, plan), closed);
+    }
+
+    private boolean hasNoPlan(NodeView node, FollowPlan plan) {
+        try (NodeConnection connection = services.nodes().open(node)) {
+            connection.order(ANSWER_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
+            return false;
+        } catch (NodeConnection.Refusal refusal) {
+            return refusal.text().equals(FollowedCommand.NO_PLAN.text());
+        } catch (IOException _) {
+            // clients cannot write there either
+            return false;
+        }
+    }
+
+    /**
+     * Completes or undoes what another runner has begun. Called once a second by the runner.
+     *
+     * @param upstreams the servers of each shard, its primary first
+     */
+    void poll(FollowPlan plan, List<List<Server>> upstreams) {
+        if (!plan.equals(clean) && !upstreams.isEmpty()) {
+            beginToSettle(plan, upstreams);
+        }
+    }
+
+    private void beginToSettle(FollowPlan plan, List<List<Server>> upstreams) {
+        if (!turn.isLocked()) {
+            services.threads().startVirtual("follow-end", () -> settle(plan, upstreams));
+        }
+    }
+
+    private void settle(FollowPlan plan, List<List<Server>> upstreams) {
+        if (!turn.tryLock()) {
+            return;
+        }
+        try {
+            if (decision.isStored(plan)) {
+                decision.complete(plan);
+                return;
+            }
+            boolean checked = false;
+            for (List<Server> shard : upstreams) {
+                try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
+                    if (!checked && upstream.primary().refuses()) {
+                        check.run(plan);
+                        checked = true;
+                    }
+                    upstream.findReplicasToRepair(shard);
+                    upstream.accept();
+                }
+            }
+            clean = plan;
+            check.forget();
+        } catch (IOException reason) {
+            String text = "The followed server may still refuse writes after an earlier take-over: " + reason.getMessage();
+            if (!text.equals(logged)) {
+                logged = text;
+                services.log().notice(text);
+            }
+        } catch (CommandException stopped) {
+            services.log().warning("The followed server may still refuse writes, because of its min-replicas-to-write: " + stopped.text());
+        } catch (RuntimeException | Error fault) {
+            services.faults().report("the end of an earlier take-over", fault);
+        } finally {
+            turn.unlock();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package io.granary.node.features.following.takeover;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.features.following.link.Parallel;
+import io.granary.node.network.NodeConnection;
+import io.granary.slots.command.Errors;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a runner may undo a {@link TakeOver} that an earlier one has begun. It may have been elected although it has missed the decision. So the
+ * nodes must confirm that the plan is in force, and that they take no order from a former runner.
+ *
+ * <p>The runner's own shard, in which the former runner has failed, need not answer: it ends the plan only after an owner of another shard
+ * ({@code PlanChanges}), if there is one.
+ */
+final class UndoCheck {
+
+    /** A take-over that an operator repeats waits for the check, so it must be short. */
+    private static final int ANSWER_MS = 700;
+
+    private final LinkServices services;
+    private volatile @Nullable Doubt doubt;
+
+    private record Doubt(FollowPlan plan, String text) {}
+
+    UndoCheck(LinkServices services) {
+        this.services = services;
+    }
+
+    /** Fails if a node may have taken over, or may still do so. */
+    void run(FollowPlan plan) throws IOException {
+        ClusterView view = services.view().get();
+        NodeView myself = view.myself();
+        List<NodeView> others = view.nodes().stream().filter(node -> !node.id().equals(myself.id())).toList();
+        boolean onlyOwner = others.stream().allMatch(node -> view.ownedBy(node).isEmpty());
+        Map<String, String> failures = new ConcurrentSkipListMap<>();
+        Parallel.atEach(others.stream().filter(node -> onlyOwner || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
+            try {
+                confirm(node, myself, plan);
+            } catch (IOException failure) {
+                failures.put(node.address(), String.valueOf(failure.getMessage()));
+            }
+        });
+        Doubt found = failures.entrySet().stream().findFirst().map(first -> new Doubt(plan, "the old server still refuses writes, because "
+                + first.getKey() + " may have taken over (" + first.getValue() + ")")).orElse(null);
+        doubt = found;
+        if (found != null) {
+            throw new IOException(found.text());
+        }
+    }
+
+    private void confirm(NodeView node, NodeView runner, FollowPlan plan) throws IOException {
+        try (NodeConnection connection = services.nodes().begin(node)) {
+            try {
+                connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
+            } catch (NodeConnection.Refusal refusal) {
+                if (!refusal.text().equals(Errors.SYNTAX.text())) {
+                    throw refusal;
+                }
+                // release 0.2 can only tell that it would take steps
+                connection.order(ANSWER_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
+            }
+        }
+    }
+
+    /** Why the last check for this plan has failed, or null. */
+    @Nullable String doubt(@Nullable FollowPlan plan) {
+        Doubt last = doubt;
+        return last != null && last.plan().equals(plan) ? last.text() : null;
+    }
+
+    /** There is nothing to undo. */
+    void forget() {
+        doubt = null;
+    }
+}

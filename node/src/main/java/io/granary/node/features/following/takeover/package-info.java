@@ -1,0 +1,10 @@
+/**
+ * The end of a move-in: the old servers refuse writes, and then the cluster accepts them. {@code TakeOver} has the steps, and
+ * {@code TakeOverRecovery} completes or undoes them after a failure. Other packages see only {@code OldServers}.
+ *
+ * <p>This package must never let both sides accept writes at the same time.
+ */
+@NullMarked
+package io.granary.node.features.following.takeover;
+
+import org.jspecify.annotations.NullMarked;
