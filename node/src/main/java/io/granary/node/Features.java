@@ -69,7 +69,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), copies.appendOnlyFile()::makeDurable,
                 peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(),
-                node::services, peers.agreement().travelling()), copies.replicas().awaited(), base.surroundings().disk());
+                node::services, peers.agreement().travelling()), copies.replicas(), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

@@ -71,6 +71,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     private final SetSlotCommand setSlot;
     private final ClusterScanCommand scan;
     private Runnable onFailoverOrder = () -> { };
+    private Runnable onReset = () -> { };
 
     /**
      * @param units the log that replicas read
@@ -189,6 +190,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
+    /** Sets the listener that learns of CLUSTER RESET. It must not wait. */
+    public void onReset(Runnable told) {
+        onReset = told;
+    }
+
     /** Sets the listener that regularly gets the versions of the other nodes. It must return quickly. */
     public void onSharedVersions(Consumer<Map<NodeId, String>> told) {
         if (driver != null) {
@@ -214,7 +220,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
                 new ClusterReports(this).table(),
                 new ClusterSlotsCommands(this, setSlot).table(),
                 scan.table(),
-                new ClusterMembershipCommands(this).table());
+                new ClusterMembershipCommands(this, () -> onReset.run()).table());
     }
 
     /**

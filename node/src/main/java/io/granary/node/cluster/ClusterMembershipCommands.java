@@ -106,8 +106,11 @@ public final class ClusterMembershipCommands {
 
     private final ClusterServices services;
     private final OperatorReplies replies;
+    private final Runnable onReset;
 
-    public ClusterMembershipCommands(ClusterServices services) {
+    /** @param onReset called after CLUSTER RESET. Locks of slots may be held */
+    public ClusterMembershipCommands(ClusterServices services, Runnable onReset) {
+        this.onReset = onReset;
         this.services = services;
         this.replies = new OperatorReplies(services);
     }
@@ -226,6 +229,7 @@ public final class ClusterMembershipCommands {
         if (replica && !call.keyspace().lock(0).heldByCurrentThread()) {
             awaitOwnView();
         }
+        onReset.run();
     }
 
     /**

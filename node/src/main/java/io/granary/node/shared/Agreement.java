@@ -97,6 +97,7 @@ public final class Agreement implements AutoCloseable {
         arrival = new Arrival(sharing.state(), condition, clock, log);
         forming = new Forming(sharing.state(), view, clock);
         sharing.onChange(nodes::lookAround, this::wake);
+        cluster.onReset(this::leftCluster);
         sharing.onNeed(this::begin);
         configuration.text("cluster-shared").onChange(this::begin);
     }
@@ -159,6 +160,20 @@ public final class Agreement implements AutoCloseable {
         wake();
     }
 
+    private void leftCluster() {
+        if (sharing.isOn()) {
+            nodes.lookAround();
+            sharing.state().forgetUpstream();
+            wake();
+        }
+    }
+
+    /** Whether this node knows no other one and owns no slots. */
+    private boolean isReset() {
+        ClusterView now = view.get();
+        return now.nodes().size() == 1 && now.ownedBy(now.myself()).isEmpty();
+    }
+
     /** Gives the node its users, before clients can connect. */
     public void start() throws StartFailure {
         sharing.requireFile();
@@ -181,6 +196,10 @@ public final class Agreement implements AutoCloseable {
      * when no other node can tell.
      */
     public void catchUp() {
+        // the last process may have ended just after a reset, or may have had a release that kept the pair
+        if (!following.entries().isEmpty() && isReset()) {
+            leftCluster();
+        }
         loaded = true;
         begin();
         long began = clock.nanos();

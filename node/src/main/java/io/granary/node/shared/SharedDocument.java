@@ -109,6 +109,12 @@ final class SharedDocument {
         return of(entries.values().stream().filter(entry -> !entry.equals(OF_CLUSTER)).toList());
     }
 
+    /** This document without the pair or the followed server, and without their logins. */
+    SharedDocument withoutUpstream() {
+        String login = SharedEntry.key(SharedKind.USER.word(), SharedUsers.PAIR);
+        return only(entry -> !entry.kind().equals(SharedKind.FOLLOWING.word()) && !entry.key().equals(login));
+    }
+
     /** Some of the entries, in a document that is of a cluster if this one is. */
     SharedDocument only(Predicate<SharedEntry> wanted) {
         return of(entries.values().stream().filter(entry -> entry.equals(OF_CLUSTER) || wanted.test(entry)).toList());

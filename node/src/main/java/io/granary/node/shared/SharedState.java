@@ -179,7 +179,9 @@ final class SharedState {
     }
 
     /** Adds the document of another node. Returns whether that has changed anything. */
-    synchronized boolean merge(SharedDocument other) {
+    synchronized boolean merge(SharedDocument received) {
+        // an exchange that began before a reset may end after it
+        SharedDocument other = isAlone() ? received.withoutUpstream() : received;
         SharedDocument before = current.document();
         boolean joins = other.isOfCluster() && !before.isOfCluster();
         SharedDocument merged = joins ? other.with(since().entries()) : before.merge(other);
@@ -223,6 +225,14 @@ final class SharedState {
             current = new Content(document, !now);
             phase = phase(current, !hasSlots, document, document.isEmpty() ? document : null);
         }
+    }
+
+    /**
+     * Drops what only a member of the former cluster may have. This records no deletion, which would end the pair of a cluster that this
+     * node joins.
+     */
+    synchronized void forgetUpstream() {
+        current = new Content(document().withoutUpstream(), current.alone());
     }
 
     /**

@@ -102,7 +102,7 @@ public final class SharedUsers {
         applied = "";
     }
 
-    /** Gives the node the users of the document. Users that the document does not contain stay as they are. */
+    /** Gives the node the users of the document. Users that the document does not contain stay as they are, except {@link #PAIR}. */
     synchronized void apply() {
         SharedDocument document = sharing.document();
         if (!sharing.shares(SharedKind.USER) || document.version().equals(applied)) {
@@ -111,6 +111,9 @@ public final class SharedUsers {
         applied = document.version();
         refusals.clear();
         removeLeftBehind(document);
+        if (document.find(SharedKind.USER, PAIR) == null) {
+            users.delete(PAIR);
+        }
         for (SharedEntry entry : document.entries(SharedKind.USER)) {
             User user = users.find(entry.name());
             if (entry.isDeleted()) {

@@ -55,7 +55,7 @@ final class CommandBench implements ClusterServices {
                 new ClusterReports(this).table(),
                 new ClusterSlotsCommands(this, new SetSlotCommand(
                         this, keyspace, new NodeCondition(), NodeLog.silent(), TestFaults.threads())).table(),
-                new ClusterMembershipCommands(this).table()));
+                new ClusterMembershipCommands(this, () -> { }).table()));
     }
 
     /** The bytes of the reply. A space stands for each {@code \r\n}, and an error begins with a minus. */

@@ -81,6 +81,11 @@ public record FollowPlan(
         return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber, pair);
     }
 
+    /** What is left of this plan at a node that has left its cluster. */
+    FollowPlan forgotten() {
+        return new FollowPlan(Phase.STOPPED, host, port, tls, "", "", standaloneServer, leaveOut, firstCopyNumber, "");
+    }
+
     /** The plan as the shared document has it. */
     List<String> words() {
         List<String> words = new ArrayList<>(List.of(

@@ -231,7 +231,10 @@ public final class Following implements AutoCloseable {
 
     private void apply(Map<String, List<String>> entries) {
         Site site = Site.of(entries);
-        apply(site == null ? FollowPlan.of(entries.getOrDefault(FollowPlan.ENTRY, List.of())) : site.plan(), site);
+        FollowPlan plan = site == null ? FollowPlan.of(entries.getOrDefault(FollowPlan.ENTRY, List.of())) : site.plan();
+        FollowPlan former = plan();
+        // a node that has left its cluster has no entries, and the listeners have to stop their work
+        apply(plan == null && former != null ? former.forgotten() : plan, site);
     }
 
     private synchronized void apply(@Nullable FollowPlan plan, @Nullable Site site) {

@@ -160,6 +160,9 @@ public final class ReplicaCommands {
         if (replicas.refuses(terms)) {
             throw new CommandException("NOMASTERLINK Can't SYNC while a replica may have more data than its master");
         }
+        if (replicas.isOfEndedPair(terms)) {
+            throw Errors.err("This cluster belongs to no pair");
+        }
         ReplicationState state = replication.state();
         if (state.isReplica() && !state.connected()) {
             throw new CommandException("NOMASTERLINK Can't SYNC while not connected with my master");

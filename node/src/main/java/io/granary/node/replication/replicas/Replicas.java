@@ -19,6 +19,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -240,6 +241,10 @@ public final class Replicas {
         databases.recount();
         link.attach();
         closeEarlierLinks(link);
+        if (isOfEndedPair(link.terms())) {
+            // the pair has ended since the link was admitted
+            link.close();
+        }
     }
 
     /**
@@ -288,6 +293,20 @@ public final class Replicas {
                 link.close();
             }
         }
+    }
+
+    /** Disconnects the links of a standby. The result tells whether their event loops have done so. Any thread may call this. */
+    public BooleanSupplier disconnectDistant() {
+        List<ReplicaLink> distant = Arrays.stream(links.all()).filter(link -> link.terms().distant()).toList();
+        for (ReplicaLink link : distant) {
+            log.notice("Disconnecting replica " + link.name() + ": the pair has ended");
+            link.close();
+        }
+        return () -> Arrays.stream(links.all()).noneMatch(distant::contains);
+    }
+
+    boolean isOfEndedPair(ReplicaCapabilities terms) {
+        return terms.distant() && !condition.paired();
     }
 
     /** Sets whose syncs are refused, because other nodes may have more data than this one. */

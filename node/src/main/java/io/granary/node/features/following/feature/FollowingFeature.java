@@ -14,6 +14,7 @@ import io.granary.node.features.following.takeover.OldServers;
 import io.granary.node.info.InfoSection;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.replication.replicas.AwaitedReplica;
+import io.granary.node.replication.replicas.Replicas;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
@@ -34,10 +35,10 @@ public final class FollowingFeature implements NodeFeature {
     private final FollowCommands commands;
     private final FollowingSection section;
 
-    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, AwaitedReplica awaited, Disk disk) {
+    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, Replicas replicas, Disk disk) {
         this.clustered = clustered;
         this.services = services;
-        this.awaited = awaited;
+        awaited = replicas.awaited();
         following = services.following();
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log(),
                 services.threads());
@@ -45,7 +46,7 @@ public final class FollowingFeature implements NodeFeature {
         ActiveSite activeSite = new ActiveSite(services);
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"),
                 plan -> plan.isOfPair() ? activeSite : oldServers);
-        pair = new PairOfSites(services, plans, runner, activeSite, awaited);
+        pair = new PairOfSites(services, plans, runner, activeSite, replicas);
         section = new FollowingSection(following, runner, oldServers, pair);
         Body<NodeCall> reports = new LinkReports(runner, oldServers, pair, services)::run;
         commands = new FollowCommands(clustered, following, plans, followed, call -> {

@@ -52,7 +52,12 @@ final class FollowedDocument {
         if (call.argc() != 3) {
             throw Errors.SYNTAX;
         }
-        new Answers(services).defer(call, ANSWER_MS, () -> new Frame.Bulk(services.travelling().export()));
+        new Answers(services).defer(call, ANSWER_MS, () -> {
+            byte[] exported = services.travelling().export();
+            // checked second, so that no change from after the end of the pair leaves this site
+            services.following().requireSite();
+            return new Frame.Bulk(exported);
+        });
     }
 
     /** Begins to read if the answers of a round show a change. */

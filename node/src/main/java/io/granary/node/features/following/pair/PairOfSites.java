@@ -15,7 +15,7 @@ import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.replication.replicas.AwaitedReplica;
+import io.granary.node.replication.replicas.Replicas;
 import io.granary.slots.command.Body;
 import java.util.HashMap;
 import java.util.List;
@@ -32,9 +32,10 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     private final FollowedDocument document;
     private final PairProblems problems;
     private final SiteSwitch siteSwitch;
+    private final PairEnd end;
     private final Map<String, Body<NodeCall>> subcommands = new HashMap<>();
 
-    public PairOfSites(LinkServices services, PlanChanges plans, Runner runner, ActiveSite active, AwaitedReplica awaited) {
+    public PairOfSites(LinkServices services, PlanChanges plans, Runner runner, ActiveSite active, Replicas replicas) {
         this.services = services;
         this.runner = runner;
         following = services.following();
@@ -45,15 +46,17 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         watch.onRound(document::heard);
         problems = new PairProblems(services, runner, watch, this::stall);
         siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
+        end = new PairEnd(services, replicas);
         subcommands.putAll(new PairCommands(services, plans, watch, problems::keepsUp).subcommands());
         subcommands.put("SHARED", document::export);
         subcommands.put("LOST", new LostSite(services, plans, runner, watch, completeness)::lost);
         subcommands.put("MARKERS", new OwnerMarkers(services)::answer);
-        subcommands.put("SWITCH", new SwitchCommand(services, awaited, new WayBack(services))::run);
+        subcommands.put("SWITCH", new SwitchCommand(services, replicas.awaited(), new WayBack(services))::run);
     }
 
     /** The node has begun to serve. */
     public void start() {
+        following.onChange(end::planned);
         following.onChange(_ -> watch.changed());
     }
 
