@@ -9,21 +9,26 @@ import java.util.function.Supplier;
 /** Collects the problems of one round over all sources. */
 public final class ProblemReport {
 
-    /** @param usualForAMoment whether a healthy node has this state, too, but not for long */
-    record Entry(Problem problem, boolean usualForAMoment) {}
+    /**
+     * @param usualForAMoment whether a healthy node has this state, too, but not for long
+     * @param subject as {@link #about}; empty for none
+     */
+    record Entry(Problem problem, boolean usualForAMoment, String subject) {}
 
     private final Supplier<SlotSet> ownSlots;
     private final List<Entry> entries;
     private final boolean usualForAMoment;
+    private final String subject;
 
     ProblemReport(Supplier<SlotSet> ownSlots) {
-        this(ownSlots, new ArrayList<>(), false);
+        this(ownSlots, new ArrayList<>(), false, "");
     }
 
-    private ProblemReport(Supplier<SlotSet> ownSlots, List<Entry> entries, boolean usualForAMoment) {
+    private ProblemReport(Supplier<SlotSet> ownSlots, List<Entry> entries, boolean usualForAMoment, String subject) {
         this.ownSlots = ownSlots;
         this.entries = entries;
         this.usualForAMoment = usualForAMoment;
+        this.subject = subject;
     }
 
     /**
@@ -31,11 +36,19 @@ public final class ProblemReport {
      * {@link Problems#MOMENT_MS}.
      */
     public ProblemReport ifLasting() {
-        return new ProblemReport(ownSlots, entries, true);
+        return new ProblemReport(ownSlots, entries, true, subject);
+    }
+
+    /**
+     * The same report, for problems that follow each other. They share the wait of {@link #ifLasting}, so their subject does not seem to be
+     * in order between two of them.
+     */
+    public ProblemReport about(String common) {
+        return new ProblemReport(ownSlots, entries, usualForAMoment, common);
     }
 
     public void add(Problem problem) {
-        entries.add(new Entry(problem, usualForAMoment));
+        entries.add(new Entry(problem, usualForAMoment, subject));
     }
 
     /**

@@ -35,6 +35,9 @@ public final class Problems {
     private final Faults faults;
     @GuardedBy("this")
     private Map<Identity, Long> since = Map.of();
+    /** For each subject that has problems, the time from which they are shown. */
+    @GuardedBy("this")
+    private Map<String, Long> shownFrom = Map.of();
 
     /** @param ownSlots the slots that this node serves as a primary */
     public Problems(List<ProblemSource> sources, Supplier<SlotSet> ownSlots, Clock clock, Faults faults) {
@@ -70,17 +73,23 @@ public final class Problems {
     private synchronized List<Open> dated(List<ProblemReport.Entry> entries) {
         long nowMs = clock.unixMs();
         Map<Identity, Long> lasting = new HashMap<>();
+        Map<String, Long> subjects = new HashMap<>();
         List<Open> open = new ArrayList<>();
         for (ProblemReport.Entry entry : entries) {
             Problem problem = entry.problem();
             Identity identity = new Identity(problem.code(), problem.nodes());
             long sinceMs = since.getOrDefault(identity, nowMs);
             lasting.put(identity, sinceMs);
-            if (!entry.usualForAMoment() || nowMs - sinceMs >= MOMENT_MS) {
+            long fromMs = entry.usualForAMoment() ? shownFrom.getOrDefault(entry.subject(), sinceMs + MOMENT_MS) : nowMs;
+            if (!entry.subject().isEmpty()) {
+                subjects.merge(entry.subject(), fromMs, Math::min);
+            }
+            if (nowMs >= fromMs) {
                 open.add(new Open(problem, sinceMs));
             }
         }
         since = lasting;
+        shownFrom = subjects;
         open.sort(WORST_FIRST);
         return open;
     }

@@ -93,6 +93,15 @@ public final class Follower implements AutoCloseable {
         call(nodes.getFirst(), "CLUSTER", "FOLLOW", "OPEN");
     }
 
+    /** Whether this site finds that the other one answers at this moment. A node of 0.3.0 cannot find that out. */
+    public boolean reachesOtherSite(Access longTimeout) throws IOException {
+        try (Links links = new Links(longTimeout)) {
+            return links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "PROBE") instanceof Frame.IntegerFrame(long answers) && answers > 0;
+        } catch (ErrorReply _) {
+            return false;
+        }
+    }
+
     /** Makes this standby the active site, and the other site its standby. An error that does not begin with ERR leaves the result open. */
     public JsonNode swapRoles(Access longTimeout) throws IOException {
         try (Links links = new Links(longTimeout)) {

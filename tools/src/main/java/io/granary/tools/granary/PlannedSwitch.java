@@ -17,8 +17,6 @@ final class PlannedSwitch {
 
     /** After this time, the old site has been closed or never will be, and the standby knows which. */
     private static final int UNDECIDED_SECONDS = 10;
-    /** After a cut of the line, the standby may need so long to notice that the other site answers again. */
-    private static final int STALE_SECONDS = 3;
 
     private final Follower standby;
     private final PairState before;
@@ -33,7 +31,7 @@ final class PlannedSwitch {
             throw new IOException(before.isClosed() ? "this site is closed, and is not the standby of " + before.other() + "; granary status tells what to do"
                     : "this site is the active one already. To swap the roles, run granary take-over " + before.other());
         }
-        if (!before.problem().isEmpty() && !Deadline.inSeconds(STALE_SECONDS).await(() -> pair().problem().isEmpty())) {
+        if (!before.problem().isEmpty() && !standby.reachesOtherSite(options.patientAccess())) {
             throw new ClusterUnhealthy("a planned switch needs both sites, and " + before.other() + " does not take part (" + before.problem()
                     + "). If it is lost for good, add --lost");
         }

@@ -21,7 +21,6 @@ import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Errors;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -99,7 +98,7 @@ final class LostSite {
         if (!services.view().get().isMine(FollowPlan.CLUSTER_HOME) || !services.awaitLease()) {
             throw new IOException("This node is not surely the owner of slot 0");
         }
-        Round round = ask(site);
+        Round round = watch.askNow(site);
         long latest = round.reports().stream().mapToLong(SiteReport::epoch).reduce(site.epoch(), Math::max);
         long epoch = site.isActiveIn(latest) ? latest : latest + 1;
         // a site that has lost its data works for its clients, but this one may have the only copy
@@ -127,22 +126,13 @@ final class LostSite {
         SlotSet served = served(first);
         for (int i = 0; i < FURTHER_ROUNDS && !served.isEmpty() && !served.equals(SlotSet.ALL); i++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(FURTHER_ROUND_MS));
-            served = served.plus(served(ask(site)));
+            served = served.plus(served(watch.askNow(site)));
         }
         return served;
     }
 
     private static SlotSet served(Round round) {
         return round.reports().stream().filter(SiteReport::isActive).map(SiteReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
-    }
-
-    private Round ask(Site site) throws IOException {
-        try {
-            return watch.askNow(site).of(site);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted");
-        }
     }
 
     /** Steps 4 and 5. */

@@ -30,6 +30,7 @@ import java.util.function.BooleanSupplier;
  * SITE                                                    a {@link SiteReport} of this node
  * SITE id                                                 the same, as soon as this node knows the pair
  * SITE id epoch                                           the same, and confirms that the other site has no later epoch
+ * PROBE                                                   the runner asks the other site now: the number of nodes that answer
  * EPOCH id epoch [loss]                                   this node begins an epoch
  * REJOIN epoch                                            a closed site follows, with a new copy
  * OPEN                                                    confirms the epoch of an active site without the other one
@@ -45,6 +46,7 @@ final class PairCommands {
     private final Following following;
     private final PlanChanges plans;
     private final Pairing pairing;
+    private final SiteWatch watch;
     private final Answers answers;
     private final BooleanSupplier keepsUp;
 
@@ -52,13 +54,15 @@ final class PairCommands {
         this.keepsUp = keepsUp;
         this.services = services;
         this.plans = plans;
+        this.watch = watch;
         following = services.following();
         pairing = new Pairing(services, plans, watch);
         answers = new Answers(services);
     }
 
     Map<String, Body<NodeCall>> subcommands() {
-        return Map.of("PAIR", this::pair, "ACCEPT", this::accept, "SITE", this::site, "EPOCH", this::epoch, "REJOIN", this::rejoin, "OPEN", this::open);
+        return Map.of("PAIR", this::pair, "ACCEPT", this::accept, "SITE", this::site, "EPOCH", this::epoch, "REJOIN", this::rejoin,
+                "PROBE", this::probe, "OPEN", this::open);
     }
 
     private void pair(NodeCall call) {
@@ -110,6 +114,11 @@ final class PairCommands {
         if (!known) {
             throw new IOException("Node " + services.view().get().myself().address() + " has not heard of the pair");
         }
+    }
+
+    private void probe(NodeCall call) {
+        require(Answers.words(call) == 3);
+        answers.atRunner(call, ANSWER_MS, () -> new Frame.IntegerFrame(watch.askNow(following.requireSite()).reports().size()));
     }
 
     private void epoch(NodeCall call) {

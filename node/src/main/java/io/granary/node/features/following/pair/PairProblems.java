@@ -12,11 +12,9 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.problem.Problems;
 import io.granary.node.system.Clock;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +33,6 @@ final class PairProblems implements ProblemSource {
     private final SiteWatch watch;
     private final Clock clock;
     private final Function<List<LinkStatus>, @Nullable String> stalls;
-    /** Since when there has been any problem with the other site or the copy, as Unix time; 0 if there is none. */
-    private final AtomicLong troubledMs = new AtomicLong();
 
     /** @param stalls why the runner with some links does not keep up, or null */
     PairProblems(LinkServices services, Runner runner, SiteWatch watch, Function<List<LinkStatus>, @Nullable String> stalls) {
@@ -51,16 +47,14 @@ final class PairProblems implements ProblemSource {
     public void report(ProblemReport report) {
         SiteState state = following.state();
         Site site = following.site();
-        Problem problem = null;
-        if (site != null && state != null) {
-            reportRefusal(site, state, report);
-            problem = ofOtherSite(site, state);
+        if (site == null || state == null) {
+            return;
         }
-        long nowMs = clock.unixMs();
-        long sinceMs = troubledMs.updateAndGet(problem == null ? _ -> 0 : earlier -> earlier == 0 ? nowMs : earlier);
+        ProblemReport ofPair = report.about("the pair");
+        reportRefusal(site, state, ofPair);
+        Problem problem = ofOtherSite(site, state);
         if (problem != null) {
-            // if one problem follows another, the pair must not seem to be in order between them
-            (nowMs - sinceMs >= Problems.MOMENT_MS || watch.silentMs() > SILENT_MS_MAX ? report : report.ifLasting()).add(problem);
+            (watch.silentMs() > SILENT_MS_MAX ? ofPair : ofPair.ifLasting()).add(problem);
         }
     }
 

@@ -16,6 +16,7 @@ import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.command.CommandException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -58,11 +59,13 @@ final class SiteWatch implements AutoCloseable {
     private final Set<Object> asked = ConcurrentHashMap.newKeySet();
     /** The nodes of the other site whose last question has failed. A round does not wait for them. */
     private final Set<Server> failed = ConcurrentHashMap.newKeySet();
+    /** The last answer of each of its other nodes, also if it came too late for its round. */
+    private final Map<Server, SiteReport> answers = new ConcurrentHashMap<>();
     /** Null unless this node is the runner of a site. */
     private volatile @Nullable OtherSite other;
     /** The pair whose login {@link #other} uses. */
     private @Nullable Pair watched;
-    private volatile @Nullable Round latest;
+    private volatile boolean finishedRound;
     private volatile @Nullable String failure;
     private volatile long heardNanos;
     private volatile boolean closed;
@@ -121,18 +124,20 @@ final class SiteWatch implements AutoCloseable {
             present.close();
             present = null;
             other = null;
-            latest = null;
+            finishedRound = false;
             failure = null;
         }
         if (site != null && runs) {
             if (present == null) {
                 heardNanos = services.clock().nanos();
+                answers.clear();
+                failed.clear();
                 present = new OtherSite(site.pair(), services);
                 other = present;
                 watched = site.pair();
             }
             Round round = ask(site, present);
-            latest = round;
+            finishedRound = true;
             learn(site, round.of(site));
             listeners.forEach(listener -> listener.accept(round));
         }
@@ -151,8 +156,8 @@ final class SiteWatch implements AutoCloseable {
         }
     }
 
-    /** Asks the other site now, and not as one of the regular rounds. For the runner. */
-    Round askNow(Site site) throws InterruptedException {
+    /** Asks the nodes of the pair at the other site now, and not as one of the regular rounds. For the runner. */
+    Round askNow(Site site) throws InterruptedIOException {
         try (OtherSite once = new OtherSite(site.pair(), services)) {
             long askedMs = services.clock().unixMs();
             List<SiteReport> reports = new CopyOnWriteArrayList<>();
@@ -163,7 +168,10 @@ final class SiteWatch implements AutoCloseable {
                     // the round lacks this node
                 }
             })).toList());
-            return round(askedMs, reports);
+            return round(askedMs, reports).of(site);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
         }
     }
 
@@ -171,6 +179,7 @@ final class SiteWatch implements AutoCloseable {
         List<Server> servers = servers(site);
         present.keepOnly(servers);
         failed.retainAll(servers);
+        answers.keySet().retainAll(servers);
         long askedMs = services.clock().unixMs();
         List<SiteReport> reports = new CopyOnWriteArrayList<>();
         List<Thread> awaited = new ArrayList<>();
@@ -205,13 +214,22 @@ final class SiteWatch implements AutoCloseable {
                 present.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
             }
             reports.add(report);
-            failed.remove(server);
+            heard(site, report);
         } catch (IOException reason) {
             failed.add(server);
             failure = server + ": " + reason.getMessage();
+            answers.remove(server);
         } finally {
             asked.remove(server);
         }
+    }
+
+    private void heard(Site site, SiteReport report) {
+        if (report.isOf(site)) {
+            heardNanos = services.clock().nanos();
+        }
+        answers.put(report.server(), report);
+        failed.remove(report.server());
     }
 
     private void await(List<Thread> threads) throws InterruptedException {
@@ -238,12 +256,11 @@ final class SiteWatch implements AutoCloseable {
         if (newest == null) {
             return;
         }
-        heardNanos = services.clock().nanos();
         if (!site.isActiveIn(newest.epoch()) && (newest.epoch() > site.epoch() || newest.epoch() == site.epoch() && site.loss() == null
                 && newest.loss() != null)) {
             following.enter(site.pair().id(), newest.epoch(), newest.loss());
         }
-        // a node that was removed from the other site still knows the pair, but owns no slots
+        // a node that was removed from the other site without a reset still knows the pair, but owns no slots
         List<String> servers = round.owners().stream().flatMap(report -> report.nodes().stream()).map(Server::toString).distinct().sorted()
                 .limit(SERVERS_MAX).toList();
         if (!servers.isEmpty() && !servers.equals(site.servers())) {
@@ -259,9 +276,9 @@ final class SiteWatch implements AutoCloseable {
 
     // ---- any thread
 
-    /** The last round; null unless this node is the runner and has finished one. */
+    /** The last answer of each node that has not failed since, without a time; null unless this runner has finished a round. */
     @Nullable Round latest() {
-        return latest;
+        return finishedRound ? round(0, List.copyOf(answers.values())) : null;
     }
 
     /** For how long no node of the other site has answered this runner; 0 on other nodes. */
@@ -269,9 +286,9 @@ final class SiteWatch implements AutoCloseable {
         return other == null ? 0 : TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - heardNanos);
     }
 
-    /** The state of the other site in the last round, or {@code silent}; empty unless this node is the runner and has finished a round. */
+    /** The state of the other site, or {@code silent}; empty unless this node is the runner and has finished a round. */
     Optional<String> otherState() {
-        Round round = latest;
+        Round round = latest();
         Site site = following.site();
         if (round == null || site == null) {
             return Optional.empty();
@@ -280,9 +297,9 @@ final class SiteWatch implements AutoCloseable {
         return Optional.of(newest != null ? newest.state() : round.reports().isEmpty() ? "silent" : SiteReport.NONE);
     }
 
-    /** Why no node of the other site has answered in the last round, or null. */
+    /** Why no node of the other site has answered its last question, or null. */
     @Nullable String problem() {
-        Round round = latest;
+        Round round = latest();
         Site site = following.site();
         if (round == null || site == null || !round.of(site).reports().isEmpty()) {
             return null;
@@ -304,7 +321,7 @@ final class SiteWatch implements AutoCloseable {
             return null;
         }
         Json json = new Json().put("id", site.pair().id()).put("epoch", site.epoch()).put("state", state.text()).put("other", site.pair().other());
-        Round round = latest;
+        Round round = latest();
         SiteReport newest = round == null ? null : newest(round.of(site));
         if (newest != null) {
             json.put("otherState", newest.state()).put("otherEpoch", newest.epoch());
