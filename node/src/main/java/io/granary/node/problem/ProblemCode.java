@@ -124,7 +124,9 @@ public enum ProblemCode {
     /** Its fact {@code state} is that of this site. */
     OTHER_SITE_UNPAIRED("Find out whether the other site has lost its data, and run granary check"),
     STANDBY_MISSING("Run granary rejoin for the other site"),
-    STANDBY_HELD("To keep the keys, run granary take-over --lost. To give them up, run granary following --copy-again"),
+    /** At the active site, its fact {@code state} says so. */
+    STANDBY_HELD("To keep the keys, run granary take-over --lost at the standby. To give them up, run "
+            + "granary following --copy-again there"),
     STANDBY_BEHIND("Correct what the cause names; then it continues by itself"),
     STANDBY_COPYING("Wait for the copy");
 

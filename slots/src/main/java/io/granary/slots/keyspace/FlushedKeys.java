@@ -81,7 +81,12 @@ public final class FlushedKeys {
         return stats.keptKeys();
     }
 
-    /** The memory of these keys. */
+    /** Whether keys can come back. {@link #keys} also counts those that are given up, until they are freed. */
+    public boolean canComeBack() {
+        return keys() > 0 && tables.values().stream().anyMatch(this::keeps);
+    }
+
+    /** The memory of the kept keys. */
     public long bytes() {
         return stats.keptBytes();
     }

@@ -35,8 +35,8 @@ final class SiteAdvice {
             case OTHER_SITE_UNPAIRED -> withStranger();
             case STANDBY_MISSING -> "To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus());
             case STANDBY_BEHIND -> "It continues by itself when the cause has ended. To check that site, run " + there("status", "");
-            case STANDBY_HELD -> "To keep these keys, run " + survey.command("take-over", "--lost") + "; to give them up, run "
-                    + survey.command("following", "--copy-again");
+            case STANDBY_HELD -> "To keep these keys, run " + atStandby("take-over", "--lost") + "; to give them up, run "
+                    + atStandby("following", "--copy-again");
             case STANDBY_COPYING -> "Wait for the copy; " + survey.command("following", "") + " shows how far it is";
             case null, default -> problem.advice();
         };
@@ -80,6 +80,10 @@ final class SiteAdvice {
 
     private String pairing(String active, String standby) {
         return command("follow " + active + " " + standby + " --standby");
+    }
+
+    private String atStandby(String verb, String arguments) {
+        return state().equals("active") ? there(verb, arguments) : survey.command(verb, arguments);
     }
 
     /** A command for the other site. */

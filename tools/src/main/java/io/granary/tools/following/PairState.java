@@ -43,6 +43,11 @@ public record PairState(
         return state.equals("closed");
     }
 
+    /** Whether the other site is a standby that keeps keys which this site has lost. */
+    public boolean isOtherHeld() {
+        return document.path("otherHeld").asBoolean();
+    }
+
     /** {@code 14:03:07 UTC}, with the date if that was long ago. The sites are in different time zones. */
     public static String time(long unixMs) {
         Instant time = Instant.ofEpochMilli(unixMs);

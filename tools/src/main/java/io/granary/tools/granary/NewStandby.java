@@ -13,6 +13,7 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.MemoryEstimate;
+import io.granary.tools.following.OperatorLogin;
 import io.granary.tools.following.PairLogin;
 import io.granary.tools.following.PairState;
 import io.granary.tools.following.Upstream;
@@ -68,6 +69,7 @@ final class NewStandby {
             }
             if (present.isEmpty()) {
                 requireRoom();
+                requireLastingLogin();
             }
             if (dryRun) {
                 screen.say(standby.address() + " has the settings and the room for a standby of " + active.address() + ". Nothing was changed");
@@ -105,6 +107,13 @@ final class NewStandby {
             }
         } catch (ErrorReply refused) {
             throw SourceLogin.refused(active.address(), refused);
+        }
+    }
+
+    private void requireLastingLogin() throws IOException {
+        try (Connection there = Connection.open(active.address(), active.access());
+                Connection here = Connection.open(standby.address(), standby.access())) {
+            OperatorLogin.requireLasting(there, here, standby.access());
         }
     }
 

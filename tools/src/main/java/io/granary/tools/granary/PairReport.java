@@ -27,11 +27,13 @@ final class PairReport {
         }
         if (pair.isStandby()) {
             tellStandby(state, pair);
-            problems.addAll(state.problems());
+            problems.addAll(problemsOfCopy(state));
         } else if (pair.isActive()) {
             boolean followed = pair.otherState().equals("standby");
             screen.say(screen.good("This site is active") + (followed ? ", and " + pair.other() + " is its standby" : ""));
-            if (pair.otherState().equals("closed")) {
+            if (pair.isOtherHeld()) {
+                problems.add("the standby takes no changes, because it has keys that may be lost here. " + choices(pair.other()));
+            } else if (pair.otherState().equals("closed")) {
                 problems.add(pair.other() + " is closed. To make it the standby: " + rejoin(options, pair.other(), pair.epoch()));
             } else if (!followed && !pair.otherState().isEmpty() && pair.problem().isEmpty()) {
                 problems.add(pair.other() + " has not heard of the take-over yet");
@@ -45,6 +47,20 @@ final class PairReport {
         }
         problems.forEach(problem -> screen.warn("granary: " + problem));
         return problems.isEmpty();
+    }
+
+    /** What is wrong with the copy of a standby. */
+    List<String> problemsOfCopy(FollowState state) {
+        List<String> problems = new ArrayList<>(state.problems());
+        if (!state.heldSources().isEmpty()) {
+            problems.add("this site may have the only copy of some keys. " + choices(node));
+        }
+        return problems;
+    }
+
+    private String choices(String standby) {
+        return "To keep them: " + options.suggestion("take-over", standby, "--lost") + "; to give them up: "
+                + options.suggestion("following", standby, "--copy-again");
     }
 
     private void tellStandby(FollowState state, PairState pair) {

@@ -67,7 +67,8 @@ final class TakeOverCommand implements Callable<Integer> {
                         : "the cluster follows no server; granary follow OLD NEW begins it");
             }
             if (!state.heldSources().isEmpty()) {
-                throw new ClusterUnhealthy(String.join("; ", state.problems()));
+                throw new ClusterUnhealthy(String.join("; ",
+                        pair == null ? state.problems() : new PairReport(options, String.join(":", node)).problemsOfCopy(state)));
             }
             if (state.isCopying()) {
                 throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source()

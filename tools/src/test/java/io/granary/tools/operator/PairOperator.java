@@ -91,8 +91,8 @@ final class PairOperator {
         if (run.err().contains("is closed, so it cannot check") && !command.contains("--incomplete") && next.find()) {
             type(next.group(1), here, other);
         } else if (run.code() == 0 && command.contains("--lost")) {
-            tookOver.add(here);
-            tookOver.remove(other);
+            tookOver.clear();
+            tookOver.add(command.contains(other.address()) ? other : here);
         }
     }
 }

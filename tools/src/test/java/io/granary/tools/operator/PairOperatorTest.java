@@ -103,7 +103,7 @@ class PairOperatorTest extends TwoSites {
         Pause.ms(ROUND_MS);
 
         assertThat(firstLine(us)).contains("keys that this site has may be lost there", "--copy-again", "--lost");
-        assertThat(firstLine(eu)).contains("standby", "run granary status " + us.address());
+        assertThat(firstLine(eu)).contains("standby", "run granary take-over " + us.address() + " --lost");
         repair();
         assertThat(codes).contains("standby-held");
         assertThat(eu.contents().keySet()).containsAll(earlier);

@@ -18,10 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lineage {
 
-    /** What the operator of a held link can do. */
-    static final String CHOICES = "The cluster keeps its keys. 'granary following --stop' lets it accept writes, and "
-            + "'granary following --copy-again' replaces its keys with those of the source";
-
     private static final long TOLERATED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The end of the received log at a time. */
@@ -134,8 +130,7 @@ public final class Lineage {
         if (!refusedId.isEmpty()) {
             throw new IOException(primary.server() + (primary.endOf(id()) < 0
                     ? " no longer has the history that the cluster has copied, and may have lost its data"
-                    : " has lost changes that the cluster has")
-                    + ". " + CHOICES);
+                    : " has lost changes that the cluster has"));
         }
     }
 

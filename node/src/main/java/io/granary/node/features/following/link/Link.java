@@ -339,9 +339,13 @@ public final class Link implements Intake.Listener, AutoCloseable {
     /** Why the link stands still. A problem with the upstream comes first. */
     private @Nullable String firstProblem(@Nullable CopySteps steps) {
         if (lost) {
-            return "the source no longer has " + shard.primary() + ", and may have lost its data. " + Lineage.CHOICES;
+            return "the source no longer has " + shard.primary() + ", and may have lost its data. " + kind.adviceIfHeld();
         }
-        return Stream.of(intake.problem(), connections.problem(), steps == null ? null : steps.problem(), problem)
+        String ofIntake = intake.problem();
+        if (ofIntake != null) {
+            return lineage.isHeld() ? ofIntake + ". " + kind.adviceIfHeld() : ofIntake;
+        }
+        return Stream.of(connections.problem(), steps == null ? null : steps.problem(), problem)
                 .filter(Objects::nonNull).findFirst().orElse(null);
     }
 

@@ -36,6 +36,9 @@ public interface UpstreamKind {
     /** Whether the cluster and the upstream can swap their roles in a planned switch. */
     boolean swapsRoles();
 
+    /** What the operator reads after the reason why a link is held. */
+    String adviceIfHeld();
+
     // ---- for the thread of the runner
 
     /** Why a node that has just become the runner must not start its links yet; null if it may. */

@@ -31,6 +31,11 @@ public final class ActiveSite implements UpstreamKind {
     }
 
     @Override
+    public String adviceIfHeld() {
+        return "The standby keeps its keys";
+    }
+
+    @Override
     public boolean isDistant() {
         return true;
     }

@@ -18,7 +18,7 @@ import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The subcommands of CLUSTER FOLLOW for a pair. A node of 0.2.0 answers each of them with a syntax error.
@@ -48,10 +48,10 @@ final class PairCommands {
     private final Pairing pairing;
     private final SiteWatch watch;
     private final Answers answers;
-    private final BooleanSupplier keepsUp;
+    private final Supplier<String> copyState;
 
-    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, BooleanSupplier keepsUp) {
-        this.keepsUp = keepsUp;
+    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, Supplier<String> copyState) {
+        this.copyState = copyState;
         this.services = services;
         this.plans = plans;
         this.watch = watch;
@@ -102,7 +102,7 @@ final class PairCommands {
             } else if (!id.isEmpty()) {
                 awaitPair(id);
             }
-            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + (keepsUp.getAsBoolean() ? SiteReport.KEEPS_UP : ""));
+            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + copyState.get());
         });
     }
 

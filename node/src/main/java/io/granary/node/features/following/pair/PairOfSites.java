@@ -47,7 +47,7 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         problems = new PairProblems(services, runner, watch, this::stall);
         siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
         end = new PairEnd(services, replicas);
-        subcommands.putAll(new PairCommands(services, plans, watch, problems::keepsUp).subcommands());
+        subcommands.putAll(new PairCommands(services, plans, watch, problems::copyState).subcommands());
         subcommands.put("SHARED", document::export);
         subcommands.put("LOST", new LostSite(services, plans, runner, watch, completeness)::lost);
         subcommands.put("MARKERS", new OwnerMarkers(services)::answer);

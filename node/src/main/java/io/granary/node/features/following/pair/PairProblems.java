@@ -104,20 +104,28 @@ final class PairProblems implements ProblemSource {
                 + (site.isActive() && site.loss() != null ? ", which accepts writes if it runs and has not heard of the take-over" : ""));
     }
 
-    /** The active site knows only whether its standby is in order. */
+    /** The active site knows only whether its standby is in order, or held. */
     private static @Nullable Problem ofStandby(Site site, List<SiteReport> others) {
         if (others.isEmpty() || others.stream().anyMatch(SiteReport::keepsUp)) {
             return null;
+        }
+        if (others.stream().anyMatch(SiteReport::held)) {
+            return problem(site, ProblemCode.STANDBY_HELD, Effect.AT_RISK, "finds that the standby, " + site.pair().other()
+                    + ", takes no changes, because it has keys that may be lost here").fact("state", SiteState.ACTIVE.text());
         }
         return others.stream().allMatch(other -> other.is(SiteState.CLOSED))
                 ? problem(site, ProblemCode.STANDBY_MISSING, Effect.AT_RISK, "has no standby, because the other site, " + site.pair().other() + ", is closed")
                 : problem(site, ProblemCode.STANDBY_BEHIND, Effect.AT_RISK, "finds that the standby, " + site.pair().other() + ", lacks writes");
     }
 
-    /** Whether this node is the runner of a standby whose copy has no problem. */
-    boolean keepsUp() {
+    /** The line of a {@link SiteReport} in which the runner of a standby tells of its copy; empty if there is none. */
+    String copyState() {
         Site site = following.site();
-        return site != null && following.state() == SiteState.STANDBY && watch.latest() != null && ofCopy(site) == null;
+        if (site == null || following.state() != SiteState.STANDBY || watch.latest() == null) {
+            return "";
+        }
+        Problem problem = ofCopy(site);
+        return problem == null ? SiteReport.KEEPS_UP : problem.code() == ProblemCode.STANDBY_HELD ? SiteReport.HELD : "";
     }
 
     private @Nullable Problem ofCopy(Site site) {

@@ -32,15 +32,18 @@ import org.jspecify.annotations.Nullable;
  * @param offset the end of its log
  * @param slots those that it surely owns: none unless it is a primary that holds its lease
  * @param keepsUp whether it is the runner of a standby whose copy is complete and current
+ * @param held whether it is the runner of a standby that keeps keys which the active site has lost
  */
 record SiteReport(
         Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes, String version, String id,
-        long offset, SlotSet slots, boolean keepsUp) {
+        long offset, SlotSet slots, boolean keepsUp, boolean held) {
 
     /** The state of a node whose cluster belongs to no pair. */
     static final String NONE = "none";
     /** The last line of the answer if {@link #keepsUp} holds. */
     static final String KEEPS_UP = "\nkeeps-up:1";
+    /** The same for {@link #held}. */
+    static final String HELD = "\nheld:1";
 
     /** Connects to a node of the other site, and logs in. */
     static NodeConnection open(Server server, Pair pair, LinkServices services) throws IOException {
@@ -86,7 +89,7 @@ record SiteReport(
                     facts.getOrDefault("state", NONE),
                     Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")), facts.getOrDefault("version", ""),
                     facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
-                    slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"));
+                    slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"));
         } catch (IllegalArgumentException _) {
             throw new IOException("the answer to CLUSTER FOLLOW SITE cannot be read");
         }

@@ -174,6 +174,7 @@ final class SiteSwitch {
     private List<SwitchReport> check(OldSite old, Round round) {
         try {
             List<SwitchReport> reports = old.ask(round);
+            requireNothingToUndo(reports);
             ClusterView view = services.view().get();
             if (!view.ok() || view.nodes().stream().anyMatch(node -> !view.ownedBy(node).isEmpty() && !isReachable(node))) {
                 throw new IOException("not each slot of this site has a primary that answers");
@@ -186,6 +187,18 @@ final class SiteSwitch {
             return reports;
         } catch (IOException reason) {
             throw Errors.err("Nothing has changed: " + reason.getMessage());
+        }
+    }
+
+    /** Only the old site keeps the keys of a flush, and a standby refuses UNDO. */
+    private static void requireNothingToUndo(List<SwitchReport> reports) throws IOException {
+        for (SwitchReport report : reports) {
+            if (report.isOwner() && report.undoable()) {
+                Server server = report.site().server();
+                throw new IOException("FLUSHALL or FLUSHDB has deleted keys of " + server + " in the last minutes, and only that site can "
+                        + "bring them back. 'granary undo " + server + "' does so, and 'granary call " + server
+                        + " MEMORY PURGE' gives them up");
+            }
         }
     }
 

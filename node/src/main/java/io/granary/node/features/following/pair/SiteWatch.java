@@ -323,8 +323,9 @@ final class SiteWatch implements AutoCloseable {
         Json json = new Json().put("id", site.pair().id()).put("epoch", site.epoch()).put("state", state.text()).put("other", site.pair().other());
         Round round = latest();
         SiteReport newest = round == null ? null : newest(round.of(site));
-        if (newest != null) {
-            json.put("otherState", newest.state()).put("otherEpoch", newest.epoch());
+        if (round != null && newest != null) {
+            json.put("otherState", newest.state()).put("otherEpoch", newest.epoch())
+                    .put("otherHeld", round.of(site).reports().stream().anyMatch(SiteReport::held));
         } else if (round != null && !round.reports().isEmpty()) {
             json.put("otherState", SiteReport.NONE);
         }

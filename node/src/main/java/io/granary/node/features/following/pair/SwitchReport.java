@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
  * @param living the IDs of the nodes that it does not regard as failed
  * @param unixMs the time of its clock
  * @param tls whether it reaches the new site with TLS
+ * @param undoable whether UNDO can bring back keys there. A node of 0.3.0 does not tell
  */
-record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean tls) {
+record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean tls, boolean undoable) {
 
     /** The answer of this node. {@code secured} says whether the question has come with TLS. */
     static String text(LinkServices services, boolean secured) {
@@ -28,6 +29,7 @@ record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean t
         return String.join("\n", site,
                 "living:" + view.nodes().stream().filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
                         .map(node -> node.id().hex()).collect(Collectors.joining(" ")),
+                "undoable:" + services.dispatch().get().keyspace().flushed().canComeBack(),
                 "time:" + services.clock().unixMs(),
                 "tls:" + services.following().requireSite().pair().tls());
     }
@@ -39,7 +41,7 @@ record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean t
             throw new IOException("the answer to CLUSTER FOLLOW SWITCH cannot be read");
         }
         return new SwitchReport(SiteReport.parse(server, text), List.of(facts.getOrDefault("living", "").split(" ")),
-                Long.parseLong(time), Boolean.parseBoolean(facts.get("tls")));
+                Long.parseLong(time), Boolean.parseBoolean(facts.get("tls")), Boolean.parseBoolean(facts.get("undoable")));
     }
 
     boolean isOwner() {

@@ -36,6 +36,12 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
     }
 
     @Override
+    public String adviceIfHeld() {
+        return "The cluster keeps its keys. 'granary following --stop' lets it accept writes, and "
+                + "'granary following --copy-again' replaces its keys with those of the source";
+    }
+
+    @Override
     public boolean isDistant() {
         return false;
     }
