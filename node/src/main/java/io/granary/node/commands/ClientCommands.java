@@ -387,6 +387,8 @@ public final class ClientCommands {
             throw busy.refusal();
         }
         condition.delays().pause(PausePurpose.OPERATOR, all, until);
+        // A pause of 0 ms must not last until the next housekeeping.
+        condition.delays().tick(call.nowMs());
         if (!call.inTransaction()) {
             // The OK tells the client that no earlier write is still running.
             try {

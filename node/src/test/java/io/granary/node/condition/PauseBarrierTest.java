@@ -49,6 +49,21 @@ class PauseBarrierTest {
         }
     }
 
+    /** A paused node keeps its expired keys. */
+    @Test
+    void aPauseOfNoTimeHasEndedWithItsReply() {
+        LateClock clock = new LateClock();
+        try (TestNode node = TestNode.startAt(clock); Connection operator = Connection.raw(node)) {
+            for (int i = 0; i < ROUNDS; i++) {
+                operator.cli("SET", "key", "value", "PX", "100");
+                clock.advance(1000);
+                assertThat(operator.cli("CLIENT", "PAUSE", "0", "WRITE")).isEqualTo("OK");
+                assertThat(operator.cli("GET", "key")).isEqualTo("(nil)");
+                assertThat(operator.cli("DBSIZE")).isEqualTo("(integer) 0");
+            }
+        }
+    }
+
     /** A blocked XREADGROUP with CLAIM writes when an entry has waited long enough. Commands that read must not let it do so. */
     @Test
     void aBlockedClientClaimsNothingDuringThePause() {
