@@ -9,6 +9,7 @@ import io.granary.node.metrics.Statistics;
 import io.granary.node.system.FixedPoint;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -73,15 +74,17 @@ public final class CommandSections {
 
     private void writeLatencies(InfoWriter out) {
         List<Double> wanted = Percentiles.of(percentiles.value());
+        List<String> names = wanted.stream().map(percentile -> "p" + Percentiles.text(percentile)).toList();
         for (Command<NodeCall> command : table.get().all()) {
             if (wanted.isEmpty() || statistics.calls(command.index()) == 0) {
                 continue;
             }
             LatencyHistogram histogram = statistics.histogram(command.index());
-            if (histogram.count() > 0) {
-                out.parts("latency_percentiles_usec_" + command.fullName(), wanted.stream().map(percentile -> Part.of(
-                        "p" + Percentiles.text(percentile),
-                        FixedPoint.of(histogram.microsAt(percentile), 3))).toArray(Part[]::new));
+            long count = histogram.count();
+            if (count > 0) {
+                Part[] parts = new Part[wanted.size()];
+                Arrays.setAll(parts, i -> Part.of(names.get(i), FixedPoint.of(histogram.microsAt(wanted.get(i), count), 3)));
+                out.parts("latency_percentiles_usec_" + command.fullName(), parts);
             }
         }
     }

@@ -8,7 +8,6 @@ import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
-import java.util.Locale;
 
 /** {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork. */
 public final class PersistenceSection implements InfoSection {
@@ -46,7 +45,7 @@ public final class PersistenceSection implements InfoSection {
                 .field("current_cow_peak", now.copiedBytesMost())
                 .field("current_cow_size", now.copiedBytes())
                 .field("current_cow_size_age", 0)
-                .field("current_fork_perc", decimals(now.savedPercent()))
+                .decimal("current_fork_perc", now.savedPercent(), 2)
                 .field("current_save_keys_processed", now.savedKeys())
                 .field("current_save_keys_total", now.keysToSave())
                 .field("rdb_changes_since_last_save", persistence.saves().unsavedChanges())
@@ -101,11 +100,7 @@ public final class PersistenceSection implements InfoSection {
                 .field("loading_total_bytes", now.bytesToLoad())
                 .field("loading_rdb_used_mem", 0)
                 .field("loading_loaded_bytes", now.loadedBytes())
-                .field("loading_loaded_perc", decimals(now.loadedPercent()))
+                .decimal("loading_loaded_perc", now.loadedPercent(), 2)
                 .field("loading_eta_seconds", now.loadSecondsLeft());
-    }
-
-    private static String decimals(double value) {
-        return String.format(Locale.ROOT, "%.2f", value);
     }
 }

@@ -74,6 +74,10 @@ public final class LatencyHistogram {
     /** Adds the counts of another histogram, or subtracts them if {@code sign} is -1. */
     void add(LatencyHistogram other, int sign) {
         long[] part = other.counts;
+        if (counts.length == 0 && sign == 1) {
+            counts = part.clone();
+            return;
+        }
         if (part.length > counts.length) {
             extendTo(part.length - 1);
         }
@@ -93,7 +97,12 @@ public final class LatencyHistogram {
 
     /** The duration in microseconds that the given percentage of all durations does not exceed; 0 if there are none. */
     public double microsAt(double percentile) {
-        long wanted = Math.max(1, (long) (count() * Math.min(percentile, 100) / 100 + 0.5));
+        return microsAt(percentile, count());
+    }
+
+    /** As the other method, for a caller that has the {@link #count} already. */
+    public double microsAt(double percentile, long count) {
+        long wanted = Math.max(1, (long) (count * Math.min(percentile, 100) / 100 + 0.5));
         long seen = 0;
         for (int i = 0; i < counts.length; i++) {
             seen += counts[i];

@@ -1,6 +1,8 @@
 package io.granary.node.prometheus;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Exposition {
 
     private static final Pattern NUMBER = Pattern.compile("-?[0-9]+(\\.[0-9]+)?(E-?[0-9]+)?");
+    private static final int COUNT_DIGITS_MAX = 19;
 
     private final Map<String, Family> families = new LinkedHashMap<>();
     /** The names that the samples of all families may have. */
@@ -114,14 +117,15 @@ final class Exposition {
 
     /** Returns the family with this name, and creates it if it does not exist. */
     Family family(String wantedName, Kind kind, String help) {
-        String name = validName(wantedName);
+        String name = families.containsKey(wantedName) ? wantedName : validName(wantedName);
         Family known = families.get(name);
         if (known != null && known.kind == kind) {
             return known;
         }
         Family family = new Family(name, kind, help);
-        List<String> names = kind.parts().stream().map(part -> name + part.suffix).toList();
-        if (names.stream().noneMatch(sampleNames::contains)) {
+        List<String> names = new ArrayList<>();
+        kind.parts().forEach(part -> names.add(name.concat(part.suffix)));
+        if (Collections.disjoint(sampleNames, names)) {
             sampleNames.addAll(names);
             families.put(name, family);
         }
@@ -138,7 +142,17 @@ final class Exposition {
 
     /** Whether a text can be the value of a sample. */
     static boolean isNumber(String text) {
-        return NUMBER.matcher(text).matches() && Double.isFinite(Double.parseDouble(text));
+        return isCount(text) || (NUMBER.matcher(text).matches() && Double.isFinite(Double.parseDouble(text)));
+    }
+
+    /** Most values are a few digits, which need neither the pattern nor the parser. */
+    private static boolean isCount(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
+                return false;
+            }
+        }
+        return !text.isEmpty() && text.length() <= COUNT_DIGITS_MAX;
     }
 
     /** A name begins with a letter, because Prometheus reserves the labels that begin with two underscores. */

@@ -84,6 +84,9 @@ public final class SharedUsers {
     }
 
     private void record(NodeCall call, Collection<String> names) {
+        if (!sharing.records(call, SharedKind.USER)) {
+            return;
+        }
         List<Change> changes = new ArrayList<>();
         for (String name : names) {
             User user = users.find(name);
