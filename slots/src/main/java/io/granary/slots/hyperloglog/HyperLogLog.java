@@ -11,9 +11,6 @@ import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 
 /**
  * The string of a HyperLogLog: 16 bytes of header, then 16384 registers.
@@ -57,8 +54,8 @@ final class HyperLogLog {
     private static final int BYTE_MASK = 0xFF;
     private static final int REGISTER_MASK = 0x3F;
 
-    /** Eight registers of an array as one number, the first one in the lowest byte. */
-    private static final VarHandle EIGHT = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    /** The highest bit of each of eight packed registers, which are in the upper six bytes of a number. */
+    private static final long PACKED_HIGH_BITS = 0x8208208208200000L;
     private static final long HIGH_BITS = 0x8080808080808080L;
 
     private final MemorySegment bytes;
@@ -190,7 +187,7 @@ final class HyperLogLog {
     void mergeInto(byte[] largest) {
         if (isDense()) {
             for (int first = 0; first < Registers.COUNT; first += Long.BYTES) {
-                EIGHT.set(largest, first, larger((long) EIGHT.get(largest, first), eightFrom(first)));
+                Registers.EIGHT.set(largest, first, larger((long) Registers.EIGHT.get(largest, first), eightFrom(first)));
             }
             return;
         }
@@ -217,12 +214,25 @@ final class HyperLogLog {
         return (bits & 0x003F003F003F003FL) | ((bits & 0x0FC00FC00FC00FC0L) << 2);
     }
 
+    /** Raises each register to that of another HyperLogLog, eight at a time. Both have the dense form. */
+    void raiseTo(HyperLogLog other) {
+        for (int at = HEADER_BYTES - 2; at < DENSE_BYTES - 2; at += 6) {
+            long own = getLong(bytes, offset + at);
+            long theirs = getLong(other.bytes, other.offset + at) & ~0xFFFFL;
+            long restAtLeast = (own | PACKED_HIGH_BITS) - (theirs & ~PACKED_HIGH_BITS);
+            long smaller = ((~own & theirs) | ~((own ^ theirs) | restAtLeast)) & PACKED_HIGH_BITS;
+            if (smaller != 0) {
+                setLong(bytes, offset + at, own ^ ((own ^ theirs) & ((smaller << 1) - (smaller >>> 5))));
+            }
+        }
+    }
+
     /** Replaces all registers, in the dense form. */
     void setDense(byte[] registers) {
         at(FORM, DENSE);
         length = DENSE_BYTES;
         for (int first = 0; first < Registers.COUNT; first += Long.BYTES) {
-            long bits = (long) EIGHT.get(registers, first);
+            long bits = (long) Registers.EIGHT.get(registers, first);
             bits = (bits & 0x003F003F003F003FL) | ((bits & 0x3F003F003F003F00L) >>> 2);
             bits = (bits & 0x00000FFF00000FFFL) | ((bits & 0x0FFF00000FFF0000L) >>> 4);
             bits = (bits & 0xFFFFFFL) | (bits >>> 32 << 24);

@@ -19,6 +19,7 @@ import io.granary.slots.command.KeyVisitor;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
+import java.util.ArrayList;
 import java.util.List;
 
 /** PFADD, PFCOUNT and PFMERGE. */
@@ -73,7 +74,7 @@ public final class HyperLogLogCommands {
     private static void pfcount(SlotCall call) {
         if (call.argc() > 2) {
             byte[] registers = new byte[Registers.COUNT];
-            merge(call, registers);
+            mergeSparse(call, registers).dense().forEach(log -> log.mergeInto(registers));
             call.reply().integer(Registers.cardinality(registers));
             return;
         }
@@ -107,25 +108,38 @@ public final class HyperLogLogCommands {
         }
     }
 
-    /** Raises each register to the largest value among all keys from the first on. Returns whether one of the keys has the dense form. */
-    private static boolean merge(SlotCall call, byte[] registers) {
-        boolean dense = false;
+    /** The keys of a command: those in the dense form, and whether there are others. */
+    private record Sources(List<HyperLogLog> dense, boolean anySparse) {}
+
+    /** Checks all keys, and raises each register to the largest value among the sparse ones. */
+    private static Sources mergeSparse(SlotCall call, byte[] registers) {
+        List<HyperLogLog> dense = new ArrayList<>();
+        boolean anySparse = false;
         for (int i = 1; i < call.argc(); i++) {
             long record = call.lookupRead(i);
             if (record != SlotStore.NONE) {
                 HyperLogLog log = StoredHyperLogLog.view(call, record);
-                log.mergeInto(registers);
-                dense |= log.isDense();
+                if (log.isDense()) {
+                    dense.add(log);
+                } else {
+                    log.mergeInto(registers);
+                    anySparse = true;
+                }
             }
         }
-        return dense;
+        return new Sources(dense, anySparse);
     }
 
     private static void pfmerge(SlotCall call) {
         byte[] registers = new byte[Registers.COUNT];
-        boolean dense = merge(call, registers);
+        Sources sources = mergeSparse(call, registers);
         StoredHyperLogLog target = new StoredHyperLogLog(call, 1);
-        target.raiseAll(registers, dense);
+        if (sources.anySparse()) {
+            sources.dense().forEach(log -> log.mergeInto(registers));
+            target.raiseAll(registers, !sources.dense().isEmpty());
+        } else {
+            sources.dense().forEach(target::raiseTo);
+        }
         target.store();
         call.changed(1, "pfadd");
         call.reply().ok();

@@ -1,5 +1,10 @@
 package io.granary.slots.hyperloglog;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
 /**
  * Estimates the number of elements from the registers of a HyperLogLog. Source: Otmar Ertl, "New cardinality estimation
  * algorithms for HyperLogLog sketches", 2017; the order of the steps is that of Redis, so that the results are the same to the
@@ -14,6 +19,8 @@ final class Registers {
     static final int HASH_BITS = Long.SIZE - INDEX_BITS;
     /** The number of values of a register, which has six bits. */
     static final int VALUES = 64;
+    /** Eight registers of an array as one number, the first one in the lowest byte. */
+    static final VarHandle EIGHT = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private static final double ALPHA = 0.7213475204444817;
 
@@ -21,9 +28,15 @@ final class Registers {
 
     static long cardinality(byte[] registers) {
         int[] histogram = new int[VALUES];
-        for (byte value : registers) {
-            histogram[value]++;
+        for (int first = 0; first < COUNT; first += Long.BYTES) {
+            // Few elements leave most registers at 0, and each increment of one counter would wait for the last one.
+            if ((long) EIGHT.get(registers, first) != 0) {
+                for (int i = 0; i < Long.BYTES; i++) {
+                    histogram[registers[first + i] & VALUES - 1]++;
+                }
+            }
         }
+        histogram[0] = COUNT - Arrays.stream(histogram, 1, VALUES).sum();
         return cardinality(histogram);
     }
 

@@ -97,6 +97,12 @@ final class StoredHyperLogLog {
         }
     }
 
+    /** Raises all registers to those of a dense HyperLogLog. */
+    void raiseTo(HyperLogLog dense) {
+        writable().makeDense();
+        log.raiseTo(dense);
+    }
+
     /** As {@link HyperLogLog#makeDense}; returns whether it was sparse. */
     boolean makeDense() {
         boolean sparse = !log.isDense();

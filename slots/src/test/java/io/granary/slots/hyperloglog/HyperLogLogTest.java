@@ -8,8 +8,10 @@ import io.granary.slots.kit.Conversation;
 import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,30 @@ final class HyperLogLogTest {
         assertThat(servers[0].ask(words)).as(request).isEqualTo(servers[1].ask(words));
     }
 
+    private static HyperLogLog dense(IntUnaryOperator values) {
+        byte[] registers = new byte[Registers.COUNT];
+        for (int i = 0; i < registers.length; i++) {
+            registers[i] = (byte) values.applyAsInt(i);
+        }
+        HyperLogLog log = HyperLogLog.empty(MemorySegment.ofArray(new byte[HyperLogLog.DENSE_BYTES]));
+        log.setDense(registers);
+        return log;
+    }
+
+    @Test
+    void aMergeOfPackedRegistersKeepsTheLargerOfAnyTwoValues() {
+        for (int shift = 0; shift < Long.BYTES; shift++) {
+            int first = shift;
+            IntUnaryOperator one = i -> (first + i) * 37 % Registers.VALUES;
+            IntUnaryOperator other = i -> i / Registers.VALUES % Registers.VALUES;
+            HyperLogLog merged = dense(one);
+
+            merged.raiseTo(dense(other));
+
+            assertThat(merged.bytes().mismatch(dense(i -> Math.max(one.applyAsInt(i), other.applyAsInt(i))).bytes())).isEqualTo(-1);
+        }
+    }
+
     @Test
     @Tag("system")
     @Tag("seeded")
@@ -50,6 +76,10 @@ final class HyperLogLogTest {
                 ask("PFADD c" + elements(random), redis, granary);
                 ask("PFMERGE c c d", redis, granary);
                 ask("GET c", redis, granary);
+                ask("PFMERGE both a b", redis, granary);
+                ask("PFDEBUG TODENSE both", redis, granary);
+                ask("PFMERGE dense both both", redis, granary);
+                ask("GET dense", redis, granary);
                 ask("PFMERGE c a b", redis, granary);
                 ask("GET c", redis, granary);
             }
