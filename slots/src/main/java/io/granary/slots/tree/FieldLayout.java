@@ -46,6 +46,7 @@ final class FieldLayout {
     private static final int IN_CELL = 255;
     private static final int TAG_MASK = 0xFE;
     private static final int SOUGHT_MASK = 0xFFFE;
+    private static final long EACH_BYTE = 0x0101010101010101L;
 
     private FieldLayout() {}
 
@@ -114,6 +115,27 @@ final class FieldLayout {
         long start = entry + form;
         setInt(memory, start, (int) expiryMs);
         setShort(memory, start + 4, (short) (expiryMs >>> 32));
+    }
+
+    /**
+     * False if no place of a leaf has the tag of a member, and its last byte at the right distance. Tests eight places at once. The member
+     * must be neither empty nor in a cell, and must have no expiry.
+     */
+    static boolean mayHaveMember(MemorySegment memory, long leaf, int header, byte last) {
+        long tags = (header & TAG_MASK) * EACH_BYTE;
+        long lasts = (last & 0xFF) * EACH_BYTE;
+        int distance = MEMBER + fieldLength(header) - 1;
+        long end = leaf + BlockTree.used(memory, leaf);
+        if (end > memory.byteSize() - Long.BYTES) {
+            return true;
+        }
+        for (long at = leaf + BlockTree.LEAF_HEADER_BYTES; at < end - distance; at += Long.BYTES) {
+            long differences = (Segments.getLong(memory, at) ^ tags) | (Segments.getLong(memory, at + distance) ^ lasts);
+            if (((differences - EACH_BYTE) & ~differences & (EACH_BYTE << 7)) != 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     // -- cells of long fields and values

@@ -23,6 +23,8 @@ public final class FieldTree extends ExpiringTree {
     private static final long LINE_BYTES = 64;
 
     private static final long MS_PER_SECOND = 1000;
+    /** A leaf has so many members of this length that a search for their bytes is faster than a walk from entry to entry. */
+    private static final int SHORT_MEMBER_BYTES = 10;
 
     /** The bytes that are read ahead, which is as much as most leaves have. Bytes after the end of a shorter leaf are ignored. */
     private static final long TOUCHED_BYTES = 6 * LINE_BYTES;
@@ -69,6 +71,10 @@ public final class FieldTree extends ExpiringTree {
         MemorySegment m = memory;
         touchLeaf();
         int sought = FieldLayout.sought(FieldLayout.header(hashed, length, 0, false));
+        if (form == FieldLayout.MEMBER && length > 0 && length <= SHORT_MEMBER_BYTES && head.expiring() == 0
+                && !FieldLayout.mayHaveMember(m, leaf, sought, Segments.getByte(field, offset + length - 1))) {
+            return false;
+        }
         long end = leafEnd();
         long at = leaf + LEAF_HEADER_BYTES;
         while (at < end) {

@@ -29,11 +29,8 @@ abstract class HashedTree extends BlockTree {
 
     long upper;
 
-    /**
-     * The entries of a leaf that is being split. The upper bits of each number are the position, the lower bits the distance from
-     * the beginning of the leaf.
-     */
-    private long[] order = new long[FieldLayout.LEAF_BYTES_MAX / 2];
+    /** The entries of a leaf that is being split. The upper bits of each number are the position, the lower bits the size. */
+    private long[] entries = new long[FieldLayout.LEAF_BYTES_MAX / 2];
 
     HashedTree(NativeMemory memory, TreeKind kind, FieldHash hash, int form, int leafBytesMax) {
         super(memory, kind, leafBytesMax, FieldLayout.LEAF_SLACK_BYTES);
@@ -85,30 +82,34 @@ abstract class HashedTree extends BlockTree {
     // -- split
 
     /**
-     * Splits the leaf into two leaves with about the same number of bytes. The path then leads to the leaf where {@code position}
-     * belongs. Returns false if all entries have the same position.
+     * Splits the leaf into two leaves at the mean of its positions, which are spread evenly. The path then leads to the leaf where
+     * {@code position} belongs. Returns false if all entries have the same position.
      */
     final boolean split(long position) {
-        int count = sort();
-        int first = firstOfRight(count);
-        if (first == 0) {
+        int count = readEntries();
+        long separator = meanPosition(count) + 1;
+        int moved = 0;
+        int movedBytes = 0;
+        for (int i = 0; i < count; i++) {
+            int moves = side(i, separator);
+            moved += moves;
+            movedBytes += moves * entryBytes(i);
+        }
+        if (moved == 0) {
             return false;
         }
         makeRoom();
-        long old = leaf;
-        long left = allocateLeaf(bytesOf(0, first));
+        long left = allocateLeaf(used(memory, leaf) - movedBytes);
         long right;
         try {
-            right = allocateLeaf(bytesOf(first, count));
+            right = allocateLeaf(LEAF_HEADER_BYTES + movedBytes);
         } catch (MemoryExhaustedException e) {
             release(left);
             throw e;
         }
-        move(old, 0, first, left);
-        move(old, first, count, right);
+        distribute(count, separator, left, right);
         replaceLeaf(left);
-        long separator = order[first] >>> POSITION_SHIFT;
-        long entry = addLeaf(right, count - first);
+        long entry = addLeaf(right, moved);
         setInt(memory, entry + Node.KEY, (int) separator);
         summarizeLeaf(entry, right);
         summarizeLeaf(entry(height - 1), left);
@@ -118,69 +119,51 @@ abstract class HashedTree extends BlockTree {
         return true;
     }
 
-    /** Puts the entries of the leaf into {@link #order}; returns their number. */
-    private int sort() {
+    /** Fills {@link #entries}; returns their number. */
+    private int readEntries() {
         int count = 0;
         long end = leafEnd();
         long entry = leaf + LEAF_HEADER_BYTES;
         while (entry < end) {
-            if (count == order.length) {
-                order = Arrays.copyOf(order, count * 2);
+            if (count == entries.length) {
+                entries = Arrays.copyOf(entries, count * 2);
             }
             int header = FieldLayout.header(memory, entry, form);
-            order[count++] = position(entry, header) << POSITION_SHIFT | entry - leaf;
-            entry += FieldLayout.entryBytes(header, form);
+            int bytes = FieldLayout.entryBytes(header, form);
+            entries[count++] = position(entry, header) << POSITION_SHIFT | bytes;
+            entry += bytes;
         }
-        Arrays.sort(order, 0, count);
         return count;
     }
 
-    /**
-     * The first entry of the right half. No entry of the left half may have the same position. Returns 0 if there is no such
-     * entry.
-     */
-    private int firstOfRight(int count) {
-        int half = used(memory, leaf) / 2;
-        int middle = 1;
-        for (int bytes = entryBytes(0); middle < count - 1 && bytes < half; middle++) {
-            bytes += entryBytes(middle);
+    private long meanPosition(int count) {
+        long sum = 0;
+        for (int i = 0; i < count; i++) {
+            sum += entries[i] >>> POSITION_SHIFT;
         }
-        for (int i = middle; i < count; i++) {
-            if (order[i] >>> POSITION_SHIFT != order[i - 1] >>> POSITION_SHIFT) {
-                return i;
-            }
-        }
-        for (int i = middle - 1; i > 0; i--) {
-            if (order[i] >>> POSITION_SHIFT != order[i - 1] >>> POSITION_SHIFT) {
-                return i;
-            }
-        }
-        return 0;
+        return sum / Math.max(1, count);
     }
 
-    private long sorted(long from, int index) {
-        return from + (order[index] & (1 << POSITION_SHIFT) - 1);
+    /** 0 for an entry of the left leaf, and 1 for one of the right leaf. The processor could not predict a branch. */
+    private int side(int index, long separator) {
+        return (int) (separator - 1 - (entries[index] >>> POSITION_SHIFT) >>> Long.SIZE - 1);
     }
 
     private int entryBytes(int index) {
-        return FieldLayout.entryBytes(FieldLayout.header(memory, sorted(leaf, index), form), form);
+        return (int) entries[index] & (1 << POSITION_SHIFT) - 1;
     }
 
-    private int bytesOf(int from, int to) {
-        int bytes = LEAF_HEADER_BYTES;
-        for (int i = from; i < to; i++) {
-            bytes += entryBytes(i);
-        }
-        return bytes;
-    }
-
-    private void move(long old, int from, int to, long target) {
-        long end = target + LEAF_HEADER_BYTES;
-        for (int i = from; i < to; i++) {
-            long entry = sorted(old, i);
-            int bytes = FieldLayout.entryBytes(FieldLayout.header(memory, entry, form), form);
-            Segments.copy(memory, entry, memory, end, bytes);
-            end += bytes;
+    private void distribute(int count, long separator, long left, long right) {
+        long from = leaf + LEAF_HEADER_BYTES;
+        long leftEnd = left + LEAF_HEADER_BYTES;
+        long rightEnd = right + LEAF_HEADER_BYTES;
+        for (int i = 0; i < count; i++) {
+            long bytes = entryBytes(i);
+            int side = side(i, separator);
+            Segments.copy(memory, from, memory, side == 0 ? leftEnd : rightEnd, bytes);
+            from += bytes;
+            leftEnd += (1 - side) * bytes;
+            rightEnd += side * bytes;
         }
     }
 }
