@@ -133,11 +133,11 @@ final class PathHashValue {
         boolean addedFirst = entry.isEqual(added);
         try {
             tree.at(addedFirst ? rank + 1 : rank);
-            tree.remove();
+            tree.remove(1);
         } catch (MemoryExhaustedException e) {
             // the new entry lies in a leaf that was just changed, so its removal needs no memory
             tree.at(addedFirst ? rank : rank + 1);
-            tree.remove();
+            tree.remove(1);
             throw e;
         }
     }
@@ -156,7 +156,7 @@ final class PathHashValue {
     long remove(PathKey key) {
         long removed = 0;
         while (find(key)) {
-            tree.remove();
+            tree.remove(1);
             removed++;
         }
         return removed;

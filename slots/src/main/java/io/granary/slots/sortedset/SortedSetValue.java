@@ -238,9 +238,9 @@ public final class SortedSetValue extends ScoredMembers {
     void removeRanks(long first, long count) {
         if (isLarge()) {
             ScoreTree members = membersToChange();
-            for (long i = 0; i < count; i++) {
+            for (long left = count; left > 0; ) {
                 members.at(first);
-                members.remove();
+                left -= members.remove(left);
             }
         } else if (count > 0) {
             PackedValue members = new PackedValue(store, record, hash);

@@ -193,14 +193,20 @@ abstract class ScoreOrder extends CountedScores {
         }
         ScoreEntry.write(memory, splice(entryAt(index), 0, ScoreEntry.BYTES), score, cell);
         addElements(1);
-        scoresChanged(different(index));
+        scoresChanged(different(index, 1));
     }
 
-    /** 1 if no other entry of the leaf has the score of this one, else 0. */
-    private int different(int at) {
-        double score = ScoreEntry.score(memory, entryAt(at));
-        return at > 0 && ScoreEntry.score(memory, entryAt(at - 1)) == score
-                || at + 1 < leafCount() && ScoreEntry.score(memory, entryAt(at + 1)) == score ? 0 : 1;
+    /** The number of different scores in a run of entries that no other entry of the leaf has. */
+    private int different(int first, int count) {
+        double previous = first > 0 ? ScoreEntry.score(memory, entryAt(first - 1)) : Double.NaN;
+        double after = first + count < leafCount() ? ScoreEntry.score(memory, entryAt(first + count)) : Double.NaN;
+        int different = 0;
+        for (int i = first; i < first + count; i++) {
+            double score = ScoreEntry.score(memory, entryAt(i));
+            different += score != previous && score != after ? 1 : 0;
+            previous = score;
+        }
+        return different;
     }
 
     /** Gives the entry that was found another score, if it then still belongs in its leaf. Writers must own the leaf. */
@@ -208,7 +214,7 @@ abstract class ScoreOrder extends CountedScores {
         if (height > 0 && (score <= ScoreEntry.score(memory, entryAt(0)) || score >= ScoreEntry.score(memory, entryAt(leafCount() - 1)))) {
             return false;
         }
-        int before = different(index);
+        int before = different(index, 1);
         int gap = indexInLeaf(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
         if (gap > index + 1) {
             Segments.copy(memory, entryAt(index + 1), memory, entryAt(index), entryAt(gap) - entryAt(index + 1));
@@ -217,7 +223,7 @@ abstract class ScoreOrder extends CountedScores {
         }
         index = gap > index ? gap - 1 : gap;
         ScoreEntry.write(memory, entryAt(index), score, cell);
-        scoresChanged(different(index) - before);
+        scoresChanged(different(index, 1) - before);
         return true;
     }
 
@@ -239,10 +245,15 @@ abstract class ScoreOrder extends CountedScores {
     /** Removes the entry of a member with this score. This cannot fail if no snapshot owns its leaf. */
     final void removeEntry(long cell, double score) {
         seekEntry(cell, score);
-        int before = different(index);
-        splice(entryAt(index), ScoreEntry.BYTES, 0);
-        addElements(-1);
-        scoresChanged(-before);
+        removeEntries(1);
+    }
+
+    /** Removes entries of the leaf, from the one that was found on. This cannot fail if no snapshot owns the leaf. */
+    final void removeEntries(int count) {
+        int lost = different(index, count);
+        splice(entryAt(index), count * ScoreEntry.BYTES, 0);
+        addElements(-count);
+        scoresChanged(-lost);
         settle();
     }
 }

@@ -236,17 +236,27 @@ public final class ScoreTree extends ScoreOrder {
         if (!find(member, offset, length)) {
             return false;
         }
-        removeFound();
+        removeEntry(entry.cell(), entry.score());
+        releaseFound(entry.cell());
         return true;
     }
 
-    /** Removes the member that {@link #at} has found. */
-    public void remove() {
-        long cell = entry.cell();
-        int length = MemberCell.length(memory, cell);
-        long offset = MemberCell.offset(memory, cell);
-        members.find(memory, offset, length, hash.of(memory, offset, length));
-        removeFound();
+    /**
+     * Removes the member that {@link #at} has found, and those after it in the same leaf, at most {@code max} in all. Returns their
+     * number.
+     */
+    public int remove(long max) {
+        int count = (int) Math.min(max, leafCount() - index);
+        own();
+        for (int i = index; i < index + count; i++) {
+            long cell = ScoreEntry.cell(memory, entryAt(i));
+            int length = MemberCell.length(memory, cell);
+            long offset = MemberCell.offset(memory, cell);
+            members.find(memory, offset, length, hash.of(memory, offset, length));
+            releaseFound(cell);
+        }
+        removeEntries(count);
+        return count;
     }
 
     /**
@@ -257,9 +267,8 @@ public final class ScoreTree extends ScoreOrder {
         splice(entryAt(index), 0, 0);
     }
 
-    private void removeFound() {
-        long cell = entry.cell();
-        removeEntry(cell, entry.score());
+    /** Removes the member that was found last by its name from the trees below, and releases its cell. */
+    private void releaseFound(long cell) {
         members.remove();
         forgetExpiry(cell);
         release(cell);
@@ -360,7 +369,7 @@ public final class ScoreTree extends ScoreOrder {
             // From here on the removal cannot fail, so the visitor may rely on it.
             splice(entryAt(index), 0, 0);
             visitor.accept(entry);
-            remove();
+            remove(1);
         }
         return removed;
     }

@@ -153,8 +153,10 @@ final class ScoreTreeModel extends TreeModel {
                 assertThat(member).isEqualTo(byScore.first());
             }
             assertThat(byScore.contains(member)).isTrue();
-            tree.remove();
-            forget(member.name);
+            int max = random.nextInt(30) == 0 ? 1 + random.nextInt(100) : 1;
+            int removed = tree.remove(max);
+            assertThat(removed).isBetween(1, max);
+            byScore.tailSet(member).stream().limit(removed).map(Member::name).toList().forEach(this::forget);
         }
     }
 
