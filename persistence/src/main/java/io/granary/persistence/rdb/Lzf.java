@@ -1,7 +1,7 @@
 package io.granary.persistence.rdb;
 
+import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
@@ -36,7 +36,6 @@ public final class Lzf {
     private static final int TABLE_BITS_MIN = 8;
     private static final int TABLE_BITS_MAX = 14;
     private static final int HASH_MULTIPLIER = 0x9E3779B1;
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
 
     /** The upper half of an entry has three bytes, and the lower half their position. */
     private long[] table = new long[1 << TABLE_BITS_MIN];
@@ -131,7 +130,7 @@ public final class Lzf {
     }
 
     private int byteAt(int i) {
-        return in.get(BYTE, start + i) & 0xFF;
+        return Segments.getByte(in, start + i) & 0xFF;
     }
 
     /** How many bytes from a position on are the same as those {@link #repeatDistance} bytes before. */
@@ -147,8 +146,8 @@ public final class Lzf {
             if (end - at < count + 1) {
                 return false;
             }
-            out.set(BYTE, at++, (byte) (count - 1));
-            MemorySegment.copy(in, start + i, out, at, count);
+            Segments.setByte(out, at++, (byte) (count - 1));
+            Segments.copy(in, start + i, out, at, count);
             at += count;
             i += count;
         }
@@ -162,12 +161,12 @@ public final class Lzf {
         }
         int back = distance - 1;
         if (isShort) {
-            out.set(BYTE, at++, (byte) (length - 2 << 5 | back >>> 8));
+            Segments.setByte(out, at++, (byte) (length - 2 << 5 | back >>> 8));
         } else {
-            out.set(BYTE, at++, (byte) (7 << 5 | back >>> 8));
-            out.set(BYTE, at++, (byte) (length - SHORT_COPY_MAX - 1));
+            Segments.setByte(out, at++, (byte) (7 << 5 | back >>> 8));
+            Segments.setByte(out, at++, (byte) (length - SHORT_COPY_MAX - 1));
         }
-        out.set(BYTE, at++, (byte) back);
+        Segments.setByte(out, at++, (byte) back);
         return true;
     }
 
@@ -182,13 +181,13 @@ public final class Lzf {
         long to = outOffset;
         long toEnd = outOffset + outLength;
         while (from < fromEnd) {
-            int control = source.get(BYTE, from++) & 0xFF;
+            int control = Segments.getByte(source, from++) & 0xFF;
             if (control < LITERALS_MAX) {
                 int count = control + 1;
                 if (fromEnd - from < count || toEnd - to < count) {
                     return false;
                 }
-                MemorySegment.copy(source, from, target, to, count);
+                Segments.copy(source, from, target, to, count);
                 from += count;
                 to += count;
                 continue;
@@ -199,9 +198,9 @@ public final class Lzf {
                 return false;
             }
             if (isLong) {
-                count += source.get(BYTE, from++) & 0xFF;
+                count += Segments.getByte(source, from++) & 0xFF;
             }
-            int distance = ((control & 0x1F) << 8 | source.get(BYTE, from++) & 0xFF) + 1;
+            int distance = ((control & 0x1F) << 8 | Segments.getByte(source, from++) & 0xFF) + 1;
             if (toEnd - to < count || distance > to - outOffset) {
                 return false;
             }
@@ -214,7 +213,7 @@ public final class Lzf {
     /** Copies bytes from {@code distance} bytes before the target. The source may include bytes that this copy has written. */
     private static void repeat(MemorySegment target, long to, int distance, int count) {
         for (int done = 0; done < count; done += done + distance) {
-            MemorySegment.copy(target, to - distance, target, to + done, Math.min(done + distance, count - done));
+            Segments.copy(target, to - distance, target, to + done, Math.min(done + distance, count - done));
         }
     }
 }

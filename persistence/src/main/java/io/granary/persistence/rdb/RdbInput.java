@@ -242,7 +242,10 @@ final class RdbInput implements AutoCloseable {
 
     /** As {@link #string}, but keeps the bytes that are already there, and appends the string to them. */
     void append(NativeBytes into) throws IOException {
-        int first = unsignedByte();
+        append(unsignedByte(), into);
+    }
+
+    private void append(int first, NativeBytes into) throws IOException {
         if (first >>> 6 != RdbFormat.SPECIAL) {
             bytes(checkedLength(length(first)), into);
         } else {
@@ -296,13 +299,20 @@ final class RdbInput implements AutoCloseable {
     }
 
     private void special(int first, NativeBytes into) throws IOException {
-        switch (first & 0x3F) {
-            case RdbFormat.INT_8 -> integer((byte) unsignedByte(), into);
-            case RdbFormat.INT_16 -> integer((short) (unsignedByte() | unsignedByte() << 8), into);
-            case RdbFormat.INT_32 -> integer(littleEndianInt(), into);
-            case RdbFormat.LZF -> packed(into);
-            default -> throw refusal("no string has encoding " + (first & 0x3F));
+        if ((first & 0x3F) == RdbFormat.LZF) {
+            packed(into);
+        } else {
+            integer(integer(first), into);
         }
+    }
+
+    private int integer(int first) throws IOException {
+        return switch (first & 0x3F) {
+            case RdbFormat.INT_8 -> (byte) unsignedByte();
+            case RdbFormat.INT_16 -> (short) (unsignedByte() | unsignedByte() << 8);
+            case RdbFormat.INT_32 -> littleEndianInt();
+            default -> throw refusal("no string has encoding " + (first & 0x3F));
+        };
     }
 
     /** Reads a string that contains a listpack, and checks every byte of it. */
@@ -321,8 +331,18 @@ final class RdbInput implements AutoCloseable {
     /** Reads this number of strings, one after the other. */
     void elements(ListpackBuilder into, long count) throws IOException {
         for (long i = 0; i < count; i++) {
-            string(element);
-            into.add(element.segment(), 0, (int) element.length());
+            int first = unsignedByte();
+            if (first >>> 6 == RdbFormat.SPECIAL && (first & 0x3F) != RdbFormat.LZF) {
+                into.add(integer(first));
+            } else if (first >>> 6 == RdbFormat.LENGTH_6_BITS && first <= end - at) {
+                requireLeft(checkedLength(first));
+                into.add(buffer, at, first);
+                at += first;
+            } else {
+                element.clear();
+                append(first, element);
+                into.add(element.segment(), 0, (int) element.length());
+            }
         }
     }
 

@@ -132,7 +132,12 @@ final class RdbOutput implements AutoCloseable {
     }
 
     void string(PackedElement element) throws IOException {
-        string(element.bytes(), element.offset(), element.length());
+        if (element.holdsInteger() && element.integer() == (int) element.integer()) {
+            room(1 + Integer.BYTES);
+            at = StringEncoder.writeInteger((int) element.integer(), buffer, at);
+        } else {
+            string(element.bytes(), element.offset(), element.length());
+        }
     }
 
     /** Writes bytes as they are, such as the next part of a string whose length is already written. */

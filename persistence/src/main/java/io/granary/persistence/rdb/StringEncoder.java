@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.resp.Segments;
 import io.granary.slots.packed.IntegerText;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -34,9 +35,6 @@ final class StringEncoder {
     /** A prime, so that the sample has both keys and values if they alternate. */
     private static final int SAMPLE_EVERY = 17;
 
-    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
-    private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfInt INT_BIG = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final ValueLayout.OfLong LONG_BIG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
@@ -53,20 +51,20 @@ final class StringEncoder {
     /** Writes a length. Returns the offset after it. */
     static long writeLength(long length, MemorySegment out, long at) {
         if (length >>> 6 == 0) {
-            out.set(BYTE, at, (byte) length);
+            Segments.setByte(out, at, (byte) length);
             return at + 1;
         }
         if (length >>> 14 == 0) {
-            out.set(BYTE, at, (byte) (RdbFormat.LENGTH_14_BITS << 6 | length >>> 8));
-            out.set(BYTE, at + 1, (byte) length);
+            Segments.setByte(out, at, (byte) (RdbFormat.LENGTH_14_BITS << 6 | length >>> 8));
+            Segments.setByte(out, at + 1, (byte) length);
             return at + 2;
         }
         if (length >>> Integer.SIZE == 0) {
-            out.set(BYTE, at, (byte) RdbFormat.LENGTH_32_BITS);
+            Segments.setByte(out, at, (byte) RdbFormat.LENGTH_32_BITS);
             out.set(INT_BIG, at + 1, (int) length);
             return at + 1 + Integer.BYTES;
         }
-        out.set(BYTE, at, (byte) RdbFormat.LENGTH_64_BITS);
+        Segments.setByte(out, at, (byte) RdbFormat.LENGTH_64_BITS);
         out.set(LONG_BIG, at + 1, length);
         return at + 1 + Long.BYTES;
     }
@@ -91,29 +89,30 @@ final class StringEncoder {
             }
         }
         long from = writeLength(length, out, at);
-        MemorySegment.copy(bytes, offset, out, from, length);
+        Segments.copy(bytes, offset, out, from, length);
         return from + length;
     }
 
-    private static long writeInteger(int value, MemorySegment out, long at) {
+    /** Writes an integer in place of its text. Returns the offset after it. */
+    static long writeInteger(int value, MemorySegment out, long at) {
         long from = at + 1;
         if (value == (byte) value) {
             special(RdbFormat.INT_8, out, at);
-            out.set(BYTE, from, (byte) value);
+            Segments.setByte(out, from, (byte) value);
             return from + Byte.BYTES;
         }
         if (value == (short) value) {
             special(RdbFormat.INT_16, out, at);
-            out.set(SHORT, from, (short) value);
+            Segments.setShort(out, from, (short) value);
             return from + Short.BYTES;
         }
         special(RdbFormat.INT_32, out, at);
-        out.set(INT, from, value);
+        Segments.setInt(out, from, value);
         return from + Integer.BYTES;
     }
 
     private static void special(int encoding, MemorySegment out, long at) {
-        out.set(BYTE, at, (byte) (RdbFormat.SPECIAL << 6 | encoding));
+        Segments.setByte(out, at, (byte) (RdbFormat.SPECIAL << 6 | encoding));
     }
 
     /**
@@ -128,7 +127,7 @@ final class StringEncoder {
         }
         special(RdbFormat.LZF, out, at);
         long from = writeLength(length, out, writeLength(packedLength, out, at + 1));
-        MemorySegment.copy(out, block, out, from, packedLength);
+        Segments.copy(out, block, out, from, packedLength);
         return from + packedLength;
     }
 }

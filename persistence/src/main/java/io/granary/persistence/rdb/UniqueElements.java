@@ -1,5 +1,7 @@
 package io.granary.persistence.rdb;
 
+import io.granary.resp.Segments;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.Arena;
@@ -45,14 +47,12 @@ final class UniqueElements {
     private static long hash(PackedElement key) {
         long hash = key.length();
         for (int i = 0; i < key.length(); i++) {
-            hash = (hash ^ key.bytes().get(ValueLayout.JAVA_BYTE, key.offset() + i)) * MULTIPLIER;
+            hash = (hash ^ Segments.getByte(key.bytes(), key.offset() + i)) * MULTIPLIER;
         }
         return hash ^ hash >>> 32;
     }
 
     private static boolean equal(PackedElement one, PackedElement other) {
-        return one.length() == other.length() && MemorySegment.mismatch(
-                one.bytes(), one.offset(), one.offset() + one.length(),
-                other.bytes(), other.offset(), other.offset() + other.length()) < 0;
+        return one.length() == other.length() && Layouts.equal(one.bytes(), one.offset(), other.bytes(), other.offset(), one.length());
     }
 }

@@ -274,9 +274,13 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
 
     /** Converts a listpack into a tree if it is larger than a packed value may be. If memory runs out, it stays a listpack. */
     void growIfTooLarge() {
-        if (isLarge() || store.valueLength(record) <= PackedValue.BYTES_MAX) {
-            return;
+        if (!isLarge() && store.valueLength(record) > PackedValue.BYTES_MAX) {
+            grow();
         }
+    }
+
+    /** Converts a packed hash of any size into a tree. */
+    void grow() {
         HashCursor packed = cursor();
         FieldTree fields = trees.fields();
         record = TreeGrowth.grow(fields, store, record, hash, () -> {

@@ -51,7 +51,7 @@ public final class ListKind implements ValueKind {
 
     @Override
     public void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
-        trees.list().readLeaf(leaf, element -> into.add(element.bytes(), element.offset(), element.length()));
+        trees.list().readLeaf(leaf, into);
     }
 
     @Override

@@ -448,7 +448,11 @@ public final class Listpack {
     /** The offset after an element if the whole element lies before {@code end}; otherwise -1. */
     private static long checkedNext(MemorySegment memory, long element, long end) {
         int first = getByte(memory, element) & 0xFF;
-        int encoding = first < 0xC0 ? 1 : first == STRING_32 ? 5 : first < 0xF0 ? 2 : 1;
+        int size = SIZES[first];
+        if (size != 0) {
+            return end - element >= size && getByte(memory, element + size - 1) == size - 1 ? element + size : -1;
+        }
+        int encoding = first == STRING_32 ? 5 : 2;
         if (first > INTEGER_64 || end - element < encoding) {
             return -1;
         }

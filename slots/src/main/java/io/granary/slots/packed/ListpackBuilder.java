@@ -31,10 +31,7 @@ public final class ListpackBuilder {
 
     /** Appends a string that contains a listpack with the elements from {@code first} to {@code end}. */
     public void addListpack(MemorySegment memory, long first, long end) {
-        long elements = 0;
-        for (long at = first; at < end; at = Listpack.next(memory, at)) {
-            elements++;
-        }
+        long elements = between(memory, first, end);
         long bytes = Listpack.EMPTY_BYTES + end - first;
         long at = listpack.length();
         MemorySegment grown = listpack.resize(at + Listpack.stringBytes(bytes));
@@ -57,6 +54,20 @@ public final class ListpackBuilder {
         long bytes = Listpack.end(other, 0) - Listpack.HEADER_BYTES;
         listpack.append(other, Listpack.HEADER_BYTES, bytes);
         count += Listpack.count(other, 0);
+    }
+
+    /** Appends the elements from {@code first} to {@code end}. */
+    public void addAll(MemorySegment memory, long first, long end) {
+        listpack.append(memory, first, end - first);
+        count += between(memory, first, end);
+    }
+
+    private static long between(MemorySegment memory, long first, long end) {
+        long elements = 0;
+        for (long at = first; at < end; at = Listpack.next(memory, at)) {
+            elements++;
+        }
+        return elements;
     }
 
     /** The number of elements so far. */

@@ -30,7 +30,8 @@ public final class NativeBytes implements AutoCloseable {
     private final Kind kind;
 
     private Arena arena;
-    private MemorySegment segment;
+    /** Empty until it is needed, because many strings are never used. */
+    private MemorySegment segment = MemorySegment.NULL;
     private long length;
 
     /** Creates a string for the current thread. It must be closed. */
@@ -41,7 +42,6 @@ public final class NativeBytes implements AutoCloseable {
     private NativeBytes(Kind kind) {
         this.kind = kind;
         arena = newArena();
-        segment = arena.allocate(INITIAL_BYTES);
     }
 
     /** Creates a string for a long time, which one thread after another may use. It is not closed. */
@@ -64,6 +64,9 @@ public final class NativeBytes implements AutoCloseable {
 
     /** The memory that contains the string, from offset 0 on. Valid until the string changes. */
     public MemorySegment segment() {
+        if (segment.byteSize() == 0) {
+            segment = arena.allocate(INITIAL_BYTES);
+        }
         return segment;
     }
 
@@ -91,7 +94,7 @@ public final class NativeBytes implements AutoCloseable {
 
     /** Sets the length of the string. The contents of new bytes are undefined. */
     public MemorySegment resize(long newLength) {
-        if (newLength > segment.byteSize()) {
+        if (newLength > segment().byteSize()) {
             move(Math.max(newLength, segment.byteSize() * 2));
         }
         length = newLength;

@@ -11,6 +11,7 @@ import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.KeyedTree;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * The entries that the consumers of a group have received but not acknowledged. They are sorted by ID, for the group and for
@@ -32,6 +33,8 @@ public final class PendingEntries {
     private static final int SHORT_BYTES = 13;
     private static final int LONG_BYTES = 20;
     private static final int SHORT_DELIVERIES_MAX = 255;
+    /** A search for an entry costs at least as much as a walk over so many. */
+    private static final int STEPS_OF_SEARCH = 8;
 
     private final KeyedTree tree;
     private final MemorySegment memory;
@@ -145,16 +148,31 @@ public final class PendingEntries {
 
     /** Shows all pending entries of a group one after the other. They must not change meanwhile. */
     void forEach(int ofGroup, Runnable visitor) {
-        group = ofGroup;
-        owner = ofGroup;
-        boolean more = tree.seek(group, PENDING, 0, 0);
-        while (more && isPending()) {
-            show();
-            if (consumer != NumberedNames.NONE) {
+        if (seek(ofGroup, 0, 0)) {
+            walk(() -> {
                 visitor.run();
-            }
-            more = tree.next();
+                return true;
+            });
         }
+    }
+
+    /**
+     * Shows the present entry and the following ones without a search for each, until the visitor returns false. The visitor must not use
+     * the tree, and sees only the IDs of a consumer's entries. Returns whether another entry follows, which is then shown.
+     */
+    boolean walk(BooleanSupplier visitor) {
+        for (boolean more = tree.seek(owner, PENDING, ms, sequence); more && isPending(); more = tree.next()) {
+            if (owner == group) {
+                show();
+            } else {
+                ms = tree.ms();
+                sequence = tree.sequence();
+            }
+            if (consumer != NumberedNames.NONE && !visitor.getAsBoolean()) {
+                return next();
+            }
+        }
+        return false;
     }
 
     /** Shows the last pending entry of a group; returns false if there is none. */
@@ -275,10 +293,14 @@ public final class PendingEntries {
 
     /** Removes the pending entries of a consumer. Only during a snapshot, this needs memory. If there is none, nothing changes. */
     void removeAll(int ofGroup, int ofConsumer) {
+        long owned = count(ofConsumer);
+        if (owned == 0) {
+            return;
+        }
         tree.changeAll(ofConsumer, PENDING);
-        if (count(ofConsumer) == count(ofGroup)) {
+        if (owned * STEPS_OF_SEARCH >= count(ofGroup)) {
             tree.changeAll(ofGroup, PENDING);
-            tree.removeAll(ofGroup, PENDING);
+            tree.removeAll(ofGroup, PENDING, () -> getInt(memory, tree.offset()) == ofConsumer);
         } else {
             findInGroup(ofGroup, ofConsumer, tree::change);
             findInGroup(ofGroup, ofConsumer, tree::remove);

@@ -58,7 +58,7 @@ final class SectionWriter implements PartSource {
         return into.count() > begun;
     }
 
-    /** Packs the next section, if there is one of its kind. Returns false after the last section. */
+    /** Packs the next section of its kind, if any, or several pending entries. Returns false after the last section. */
     private boolean section(ListpackBuilder into) {
         switch (next) {
             case FACTS -> facts(into);
@@ -117,11 +117,13 @@ final class SectionWriter implements PartSource {
 
     private void pending(ListpackBuilder into) {
         if (hasEntry) {
-            into.add(StreamSection.PENDING.ordinal());
-            id(pending.id(), into);
-            into.add(pending.deliveredMs());
-            into.add(pending.deliveries());
-            hasEntry = pending.next();
+            hasEntry = pending.walk(() -> {
+                into.add(StreamSection.PENDING.ordinal());
+                id(pending.id(), into);
+                into.add(pending.deliveredMs());
+                into.add(pending.deliveries());
+                return into.count() < PART_ELEMENTS;
+            });
         } else if (group != null) {
             into.add(StreamSection.CONSUMERS.ordinal());
             into.add(group.ownerCount());
@@ -140,9 +142,11 @@ final class SectionWriter implements PartSource {
 
     private void owned(ListpackBuilder into) {
         if (hasEntry) {
-            into.add(StreamSection.OWNED.ordinal());
-            id(pending.id(), into);
-            hasEntry = pending.next();
+            hasEntry = pending.walk(() -> {
+                into.add(StreamSection.OWNED.ordinal());
+                id(pending.id(), into);
+                return into.count() < PART_ELEMENTS;
+            });
         } else {
             next = StreamSection.CONSUMER;
         }

@@ -8,6 +8,7 @@ import static io.granary.resp.Segments.setLong;
 import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -296,17 +297,30 @@ public final class KeyedTree extends BlockTree {
         }
     }
 
-    /** Removes all entries whose keys begin with two numbers, a leaf at a time. */
+    /** Removes all entries whose keys begin with two numbers. */
     public void removeAll(int first, int second) {
-        while (seek(first, second, 0, 0) && begins(at, first, second)) {
-            long end = at;
+        removeAll(first, second, () -> true);
+    }
+
+    /** As the other method, for entries that meet a condition while this tree shows them. Neighbours in a leaf are removed together. */
+    public void removeAll(int first, int second, BooleanSupplier condition) {
+        boolean more = seek(first, second, 0, 0);
+        while (more && begins(at, first, second)) {
+            long from = at;
+            long ms = ms();
+            long sequence = sequence();
             int count = 0;
-            for (; end < leafEnd() && begins(end, first, second); end += KeyedEntry.size(memory, end)) {
+            for (; at < leafEnd() && begins(at, first, second) && condition.getAsBoolean(); at += KeyedEntry.size(memory, at)) {
                 count++;
             }
-            splice(at, (int) (end - at), 0);
-            addElements(-count);
-            settle();
+            if (count == 0) {
+                more = next();
+            } else {
+                splice(from, (int) (at - from), 0);
+                addElements(-count);
+                settle();
+                more = seek(first, second, ms, sequence);
+            }
         }
     }
 

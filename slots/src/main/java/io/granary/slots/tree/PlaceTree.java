@@ -3,9 +3,9 @@ package io.granary.slots.tree;
 import io.granary.resp.Segments;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
-import java.util.function.Consumer;
 
 /**
  * The elements of a large list, in their order.
@@ -140,11 +140,9 @@ public final class PlaceTree extends BlockTree {
         return true;
     }
 
-    /** Visits all elements of a leaf that a snapshot reads. The leaf may belong to another value than the selected one. */
-    public void readLeaf(long of, Consumer<PackedElement> visitor) {
-        for (long i = of + LEAF_HEADER_BYTES; !Listpack.isEnd(memory, i); i = Listpack.next(memory, i)) {
-            visitor.accept(element.read(memory, i));
-        }
+    /** Appends all elements of a leaf that a snapshot reads. The leaf may belong to another value than the selected one. */
+    public void readLeaf(long of, ListpackBuilder into) {
+        into.addAll(memory, of + LEAF_HEADER_BYTES, of + used(memory, of));
     }
 
     // -- adding
@@ -312,10 +310,7 @@ public final class PlaceTree extends BlockTree {
                 ownPath();
             } else {
                 place(index);
-                long end = at;
-                for (long i = removed; i > 0; i--) {
-                    end = Listpack.next(memory, end);
-                }
+                long end = index + removed == elements ? leafEnd() : Listpack.skip(memory, at, (int) removed);
                 splice(at, (int) (end - at), 0);
             }
             addElements(-removed);
