@@ -7,11 +7,14 @@ import static io.granary.resp.Segments.setByte;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
 
 /** The string of a record as a row of bits. Before a write beyond the end, {@link #reach} makes the string longer. */
 record BitString(MemorySegment memory, long offset, long length) implements Bits {
+
+    private static final int BLOCK_BYTES = 8192;
 
     private static final int BYTE_MASK = 0xFF;
 
@@ -124,11 +127,24 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
         count -= Integer.bitCount(byteAt(start) & ~maskOf(start, first, Long.MAX_VALUE));
         count -= Integer.bitCount(byteAt(end) & ~maskOf(end, -1, last));
         long i = start;
+        for (; i + BLOCK_BYTES <= end + 1; i += BLOCK_BYTES) {
+            count += countBlock(memory, offset + i);
+        }
         for (; i + Long.BYTES <= end + 1; i += Long.BYTES) {
             count += Long.bitCount(getLong(memory, offset + i));
         }
         for (; i <= end; i++) {
             count += Integer.bitCount(byteAt(i));
+        }
+        return count;
+    }
+
+    /** The compiler takes the checks out of this kind of loop, and uses vector instructions. */
+    private static int countBlock(MemorySegment bytes, long from) {
+        MemorySegment block = bytes.asSlice(from, BLOCK_BYTES);
+        int count = 0;
+        for (int i = 0; i < BLOCK_BYTES / Long.BYTES; i++) {
+            count += Long.bitCount(block.getAtIndex(Layouts.LONG, i));
         }
         return count;
     }

@@ -121,7 +121,7 @@ public final class KeyspaceCommands {
         int only = filter.onlySlot();
         int first = only >= 0 ? only : keyspace.numbers().homeSlot(call.database());
         int end = only < 0 && keyspace.numbers().areDistributed(call.database()) ? keyspace.slots() : first + 1;
-        for (int slot = first; slot < end; slot++) {
+        for (int slot = first; slot < end; slot = slot + 1 < end ? keyspace.nextOccupied(call.database(), slot + 1) : end) {
             if (keyspace.storeIfPresent(call.database(), slot) != null && !keyspace.hides(call.database(), slot)) {
                 replyKeys(call, slot, filter);
             }

@@ -152,6 +152,11 @@ public final class Keyspace implements AutoCloseable {
         return numbers.atServer(database).mapToLong(this::size).sum();
     }
 
+    /** The first slot from {@code from} on that has keys of a database, or {@link #slots}. From any thread. */
+    public int nextOccupied(int database, int from) {
+        return databases[database].nextOccupied(from, false);
+    }
+
     /** The number of keys of a slot in all databases. From any thread. */
     public long sizeOfSlot(int slot) {
         long sum = 0;

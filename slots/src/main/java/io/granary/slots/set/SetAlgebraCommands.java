@@ -16,6 +16,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.packed.PackedElement;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
@@ -130,7 +131,7 @@ public final class SetAlgebraCommands {
     private static void sinterstore(SlotCall call) {
         SetValue[] sets = sources(call);
         try (SetResult result = new SetResult(call, Encoding.LISTPACK)) {
-            intersect(sets, Long.MAX_VALUE, result::add);
+            intersect(sets, Long.MAX_VALUE, result::addNew);
             result.packIntegers();
             result.store("sinterstore");
         }
@@ -191,12 +192,18 @@ public final class SetAlgebraCommands {
     }
 
     private static void unite(SetValue[] sets, SetResult result) {
+        int largest = 0;
+        long most = 0;
+        for (int i = 0; i < sets.length; i++) {
+            if (sets[i] != null && result.canCopy(sets[i]) && sets[i].size() > most) {
+                largest = i;
+                most = sets[i].size();
+            }
+        }
+        Collections.swap(Arrays.asList(sets), 0, largest);
         for (SetValue set : sets) {
             if (set != null) {
-                SetCursor cursor = new SetCursor(set);
-                while (cursor.next()) {
-                    result.add(cursor.member(), cursor.expiryMs());
-                }
+                result.addAll(set);
             }
         }
     }
@@ -263,7 +270,7 @@ public final class SetAlgebraCommands {
         SetCursor cursor = new SetCursor(sets[0]);
         while (cursor.next()) {
             if (inNoOther(sets, cursor.member())) {
-                result.add(cursor.member(), cursor.expiryMs());
+                result.addNew(cursor.member(), cursor.expiryMs());
             }
         }
     }

@@ -35,9 +35,30 @@ final class SetResult implements AutoCloseable {
         set.add(member, limits);
     }
 
-    /** As the other method. A member that is added several times gets the earliest of its expiries. */
-    void add(PackedElement member, long expiryMs) {
-        set.add(member, limits);
+    /** Adds a member that the result does not have yet. */
+    void addNew(PackedElement member, long expiryMs) {
+        add(member, true, expiryMs);
+    }
+
+    /** Whether a result with the members of this set is a tree that is called "hashtable", in whatever order it gets its members. */
+    boolean canCopy(SetValue source) {
+        return source.isLarge() && !source.hasExpiries() && source.size() > Math.max(limits.setEntries(), limits.setIntegers());
+    }
+
+    /** Adds the members of a set. A member that is added several times gets the earliest of its expiries. */
+    void addAll(SetValue source) {
+        boolean first = size() == 0;
+        if (first && canCopy(source)) {
+            set.copy(source);
+            return;
+        }
+        for (SetCursor cursor = new SetCursor(source); cursor.next(); ) {
+            add(cursor.member(), first, cursor.expiryMs());
+        }
+    }
+
+    private void add(PackedElement member, boolean isNew, long expiryMs) {
+        set.add(member.bytes(), member.offset(), member.length(), isNew, limits);
         if (expiryMs != ExpiringMembers.NO_EXPIRY) {
             set.find(member.bytes(), member.offset(), member.length());
             if (set.expiryMs() == ExpiringMembers.NO_EXPIRY || set.expiryMs() > expiryMs) {
@@ -72,8 +93,13 @@ final class SetResult implements AutoCloseable {
         call.storeResult(1, call.lookupWrite(1), set.record(), set.size(), event);
     }
 
+    /** Frees a tree at once, because event loops could make them faster than housekeeping frees them. */
     @Override
     public void close() {
+        if (set.isLarge()) {
+            set.open(set.treeOfType()).destroy();
+            workbench.forget(set.record());
+        }
         workbench.remove(set.record(), HASH);
     }
 }

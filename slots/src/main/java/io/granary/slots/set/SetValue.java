@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
@@ -246,10 +247,15 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     /** Adds a member. Its memory must not belong to this set. Returns whether the member is new. */
     boolean add(MemorySegment bytes, long offset, int length, CollectionLimits limits) {
+        return add(bytes, offset, length, false, limits);
+    }
+
+    /** @param isNew whether the caller knows that the set lacks the member. A packed set then needs no walk over all others */
+    boolean add(MemorySegment bytes, long offset, int length, boolean isNew, CollectionLimits limits) {
         if (isLarge()) {
             return addToTree(bytes, offset, length, limits);
         }
-        boolean added = pack(bytes, offset, length, limits);
+        boolean added = pack(bytes, offset, length, isNew, limits);
         growIfTooLarge();
         return added;
     }
@@ -280,6 +286,17 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         }
     }
 
+    /** Gives this empty set the members of a large one without expiries, a leaf at a time. */
+    void copy(SetValue large) {
+        long head = trees.copy(large.store.head(large.record), store);
+        try {
+            record = store.attach(record, hash, head, Encoding.HASHTABLE.code);
+        } catch (MemoryExhaustedException e) {
+            store.discard(head);
+            throw e;
+        }
+    }
+
     /** Converts a packed set of any size into a tree. */
     void grow() {
         SetCursor packed = SetCursor.ofAll(this);
@@ -293,7 +310,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         });
     }
 
-    private boolean pack(MemorySegment bytes, long offset, int length, CollectionLimits limits) {
+    private boolean pack(MemorySegment bytes, long offset, int length, boolean isNew, CollectionLimits limits) {
         if (hasIntegersOnly()) {
             if (IntegerText.is(bytes, offset, length)) {
                 return add(IntegerText.parse(bytes, offset, length), limits);
@@ -303,7 +320,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
             packAs(small ? Encoding.LISTPACK : Encoding.HASHTABLE);
         }
         PackedValue members = new PackedValue(store, record, hash);
-        if (find(bytes, offset, length)) {
+        if (!isNew && find(bytes, offset, length)) {
             return false;
         }
         if (!isCalledHashtable() && (size() >= limits.setEntries() || length > limits.setValueBytes())) {

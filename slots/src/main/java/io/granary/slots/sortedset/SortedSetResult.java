@@ -10,6 +10,8 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
 
@@ -36,15 +38,14 @@ public final class SortedSetResult implements AutoCloseable {
     public SortedSetResult(SlotCall call) {
         this.call = call;
         workbench = call.workbench();
-        set = newSet(0);
+        MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
+        Listpack.writeEmpty(empty, 0);
+        set = newSet(0, empty, Encoding.SKIPLIST.kind(ValueType.SORTED_SET));
     }
 
     /** The length of its key tells one set of the workbench from another. */
-    private SortedSetValue newSet(int keyLength) {
-        MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
-        Listpack.writeEmpty(empty, 0);
-        long record = workbench.insert(empty, 0, keyLength, HASH, empty, 0, Listpack.EMPTY_BYTES,
-                Encoding.SKIPLIST.kind(ValueType.SORTED_SET), SlotCall.NO_EXPIRY);
+    private SortedSetValue newSet(int keyLength, MemorySegment listpack, int kind) {
+        long record = workbench.insert(listpack, 0, keyLength, HASH, listpack, 0, Listpack.bytes(listpack, 0), kind, SlotCall.NO_EXPIRY);
         // separate trees, because the trees of the call show the sources meanwhile
         return new SortedSetValue(workbench, record, HASH, workbench.newTrees());
     }
@@ -63,18 +64,23 @@ public final class SortedSetResult implements AutoCloseable {
         }
     }
 
-    /** Packs a tree again, so that the stored set is as small as one from ZADD. In the order of the scores, each member is appended. */
+    /** Packs a tree again if it fits into a record, so that the stored set is as small as one from ZADD. */
     private void pack() {
-        SortedSetValue tree = set;
-        set = newSet(1);
-        try {
-            for (SortedSetCursor cursor = tree.cursor(); cursor.next(); ) {
+        try (NativeBytes packed = new NativeBytes()) {
+            ListpackBuilder members = new ListpackBuilder(packed);
+            for (SortedSetCursor cursor = set.cursor(); cursor.next(); ) {
                 PackedElement member = cursor.member();
-                boolean present = set.isLarge() && set.find(member.bytes(), member.offset(), member.length());
-                set.put(present, member, cursor.score(), cursor.expiryMs(), CollectionLimits.NONE);
+                members.add(member.bytes(), member.offset(), member.length());
+                call.trees().packedScore().add(cursor.score(), cursor.expiryMs(), members);
+                if (packed.length() >= PackedValue.BYTES_MAX) {
+                    return;
+                }
             }
-        } finally {
+            members.end();
+            SortedSetValue tree = set;
+            set = newSet(1, packed.segment(), workbench.kind(tree.record()));
             free(tree);
+            set.noteExpiries();
         }
     }
 

@@ -11,11 +11,14 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands that skip work on large values, and have the same results. */
@@ -89,6 +92,83 @@ class CommandCostsTest {
         long used = server.keyspace().usedMemory();
         assertThat(texts("ZUNION 1 b WITHSCORES")).hasSize(2 * members).isEqualTo(texts("ZRANGE a 0 -1 WITHSCORES"));
         assertThat(server.keyspace().usedMemory()).isEqualTo(used);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {24, 25, 3000})
+    void aComputedSortedSetKeepsTheExpiriesOfItsMembers(int members) {
+        server.ask("ZADD a" + numbers(members, " # m#"));
+        server.ask("ZPEXPIREAT a 1005000 MEMBERS 1 m7");
+        server.ask("ZUNIONSTORE b 1 a");
+
+        assertThat(server.ask("ZPEXPIRETIME b MEMBERS 2 m7 m8").items())
+                .containsExactly(new Frame.IntegerFrame(1_005_000), new Frame.IntegerFrame(-1));
+    }
+
+    @Test
+    void keysAreFoundBetweenEmptySlots() {
+        try (InProcess cluster = new InProcess(true, 1_000_000)) {
+            List<String> keys = IntStream.range(0, 2000).mapToObj(i -> "k" + i).sorted().toList();
+            keys.forEach(key -> cluster.ask("SET " + key + " v"));
+
+            assertThat(cluster.ask("KEYS *").items().stream().map(Frame::text).sorted()).isEqualTo(keys);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3000, 2, m#", "2, 3000, m#", "3000, 4000, #", "300, 700, m#", "100, 20, #", "700, 900, a-longer-member-#"})
+    void theAlgebraOfSetsKeepsItsSourcesAndLeavesNothing(int first, int second, String format) {
+        server.ask("SADD a" + numbers(first, " " + format));
+        server.ask("SADD b" + numbers(second, " " + format + "0"));
+        Set<String> a = Set.copyOf(texts("SMEMBERS a"));
+        Set<String> b = Set.copyOf(texts("SMEMBERS b"));
+
+        checkAlgebra("SUNION", Stream.concat(a.stream(), b.stream()).distinct());
+        checkAlgebra("SINTER", a.stream().filter(b::contains));
+        checkAlgebra("SDIFF", a.stream().filter(member -> !b.contains(member)));
+
+        assertThat(Set.copyOf(texts("SMEMBERS a"))).hasSize(first).isEqualTo(a);
+        assertThat(Set.copyOf(texts("SMEMBERS b"))).hasSize(second).isEqualTo(b);
+    }
+
+    private void checkAlgebra(String command, Stream<String> members) {
+        List<String> expected = members.sorted().toList();
+        server.ask(command + "STORE result a b b");
+        long used = server.keyspace().usedMemory();
+
+        assertThat(texts(command + " a b").stream().sorted()).isEqualTo(expected);
+        assertThat(server.keyspace().usedMemory()).isEqualTo(used);
+        assertThat(texts("SINTER result result").stream().sorted()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 100, 1900})
+    void aRemovedConsumerTakesOnlyItsOwnPendingEntries(int count) {
+        server.ask("XGROUP CREATE s g 0 MKSTREAM");
+        IntStream.range(0, 2000).forEach(i -> server.ask("XADD s " + i + "-1 f v"));
+        server.ask("XREADGROUP GROUP g stays STREAMS s >");
+        server.ask("XCLAIM s g goes 0" + numbers(count, " #-1 1#7-1"));
+        List<String> kept = pendingIds("stays");
+
+        server.ask("XGROUP DELCONSUMER s g goes");
+
+        assertThat(pendingIds("")).hasSizeBetween(1, 2000 - count).isEqualTo(kept).isEqualTo(pendingIds("stays"));
+    }
+
+    private List<String> pendingIds(String consumer) {
+        return ((Frame.Array) server.ask("XPENDING s g - + 2000 " + consumer)).items().stream()
+                .map(entry -> ((Frame.Array) entry).items().getFirst().text()).toList();
+    }
+
+    @Test
+    void bitsAreCountedAcrossBlocks() {
+        String value = numbers(6000, "#,");
+        server.ask("SET a " + value);
+
+        for (int end : new int[] {8193, 8194, 8195, value.length() - 1}) {
+            assertThat(server.ask("BITCOUNT a 3 " + end))
+                    .isEqualTo(new Frame.IntegerFrame(value.substring(3, end + 1).chars().map(Integer::bitCount).sum()));
+        }
     }
 
     @Test
