@@ -470,6 +470,8 @@
               <junit.jupiter.execution.timeout.default>${granary.test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
+            <!-- Tests start hundreds of processes, and each rehearsal takes a core for seconds. -->
+            <environmentVariables><GRANARY_REHEARSAL>no</GRANARY_REHEARSAL></environmentVariables>
             <forkedProcessTimeoutInSeconds>${granary.test.jvm-seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <runOrder>alphabetical</runOrder>

@@ -2,9 +2,11 @@ package io.granary.node;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Server;
 import io.granary.node.process.ServerProcess;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
+import io.granary.node.rehearsal.Rehearsal;
 import java.security.Security;
 
 /** The command {@code granary-server}. */
@@ -23,9 +25,10 @@ public final class Main {
         System.exit(new ServerProcess(Main::node, System.out, System.err).run(arguments));
     }
 
-    private static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
+    private static Server node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
-            return new Node(configuration, log, Surroundings.MACHINE, shutdown);
+            Node node = new Node(configuration, log, Surroundings.MACHINE, shutdown);
+            return configuration.flag("rehearsal").value() ? new RehearsingNode(node, Rehearsal.Length.USUAL) : node;
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }

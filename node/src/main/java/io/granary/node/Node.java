@@ -224,6 +224,10 @@ public final class Node implements Server {
         return loops.allocator();
     }
 
+    Foundation base() {
+        return base;
+    }
+
     EventLoops loops() {
         return loops;
     }

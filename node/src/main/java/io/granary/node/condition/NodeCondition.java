@@ -27,6 +27,7 @@ public final class NodeCondition {
     private volatile boolean loading;
     private volatile boolean loadingBeside;
     private volatile boolean arriving;
+    private volatile boolean rehearsing;
     private volatile boolean importing;
     private volatile boolean emptied;
     private volatile boolean unsaved;
@@ -118,6 +119,15 @@ public final class NodeCondition {
     public synchronized void loadingBeside(boolean on) {
         loadingBeside = on;
         refresh();
+    }
+
+    /** Whether the rehearsal has not ended. The node serves clients, but planned changes should not bring it more. */
+    public boolean rehearsing() {
+        return rehearsing;
+    }
+
+    public void rehearsing(boolean on) {
+        rehearsing = on;
     }
 
     /** Whether this node has just joined its cluster, and does not know the users, functions and settings there yet. */

@@ -30,6 +30,9 @@ public final class ConfigInput {
     static final String LINES_BEFORE = "GRANARY_LINES_BEFORE";
     /** The variable with lines that only the arguments override. */
     static final String LINES_AFTER = "GRANARY_LINES_AFTER";
+    /** The variable with the default of {@code rehearsal}, for programs that start many nodes, also of older releases. */
+    static final String REHEARSAL = "GRANARY_REHEARSAL";
+
     private static final String CONSUMED = "GRANARY_CONSUMED_INPUT";
 
     private final InputStream standardInput;

@@ -2,6 +2,7 @@ package io.granary.node.config;
 
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -47,6 +48,10 @@ final class ConfigReader {
         // a text of its own keeps the numbers of the file's lines
         ConfigText defaults = new ConfigText();
         appendVariable(defaults, ConfigInput.LINES_BEFORE);
+        String rehearsal = new String(input.variable(ConfigInput.REHEARSAL), StandardCharsets.ISO_8859_1).strip();
+        if (!rehearsal.isEmpty()) {
+            defaults.append(ConfigInput.REHEARSAL, ("rehearsal " + ConfigLine.quoted(rehearsal)).getBytes(StandardCharsets.ISO_8859_1));
+        }
         readLines(defaults, 0);
         ConfigText text = new ConfigText();
         if (arguments.file() != null) {

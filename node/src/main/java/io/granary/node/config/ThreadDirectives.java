@@ -1,6 +1,7 @@
 package io.granary.node.config;
 
 import static io.granary.node.config.Directive.choice;
+import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.of;
 
 import java.util.List;
@@ -15,7 +16,10 @@ final class ThreadDirectives {
                             + "commands of two connections may run in another order than they were sent.").fixed().effective(),
             choice("io-transport", "auto",
                     "The interface of the kernel for sockets (Granary).", "auto", "epoll", "io_uring", "nio")
-                    .fixed().effective());
+                    .fixed().effective(),
+            flag("rehearsal", true,
+                    "Whether a new process lets the JVM compile its code before clients need it, for at most 30 seconds. `no` also ends a "
+                            + "running rehearsal. The variable `GRANARY_REHEARSAL` sets another default (Granary).").effective());
 
     private ThreadDirectives() { }
 }

@@ -43,6 +43,7 @@ public final class EmbeddedNode {
                 "--dir", directory.toString(),
                 "--cluster-enabled", "yes",
                 "--io-threads", "1",
+                "--rehearsal", "no",
                 "--repl-diskless-sync-delay", "0",
                 "--save", ""));
         arguments.addAll(directives);

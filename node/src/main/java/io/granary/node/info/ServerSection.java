@@ -7,6 +7,7 @@ import io.granary.node.system.Clock;
 import io.granary.node.system.Version;
 import io.granary.slots.keyspace.AccessClock;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,6 +20,7 @@ public final class ServerSection implements InfoSection {
     private final Configuration configuration;
     private final Clock clock;
     private final LongSupplier shutdownMs;
+    private final BooleanSupplier rehearsing;
 
     /**
      * Creates the section.
@@ -26,12 +28,14 @@ public final class ServerSection implements InfoSection {
      * @param server the standalone server that the section describes; -1 for the node
      * @param shutdownMs the remaining time in which a shutdown waits for replicas; negative without such a wait
      */
-    public ServerSection(NodeFacts facts, int server, Configuration configuration, Clock clock, LongSupplier shutdownMs) {
+    public ServerSection(
+            NodeFacts facts, int server, Configuration configuration, Clock clock, LongSupplier shutdownMs, BooleanSupplier rehearsing) {
         this.facts = facts;
         this.server = server;
         this.configuration = configuration;
         this.clock = clock;
         this.shutdownMs = shutdownMs;
+        this.rehearsing = rehearsing;
     }
 
     @Override
@@ -81,6 +85,7 @@ public final class ServerSection implements InfoSection {
         }
         out.field("granary_version", Version.GRANARY);
         out.field("granary_commit", Build.COMMIT);
+        out.field("rehearsing", rehearsing.getAsBoolean());
     }
 
     private long clientPort() {

@@ -69,6 +69,11 @@ public final class LoopStatistics {
         return commands;
     }
 
+    /** How long this loop has run requests since the node has started. */
+    public long requestNanos() {
+        return cycleNanos - choreNanos;
+    }
+
     /** How often the command was called on this loop since the node has started. */
     public long calls(int command) {
         return calls[command];

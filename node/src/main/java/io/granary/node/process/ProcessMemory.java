@@ -120,6 +120,11 @@ public final class ProcessMemory {
         return limited;
     }
 
+    /** Whether so many bytes are free, for work that can be left out. */
+    public boolean hasRoom(long bytes) {
+        return !limited || !lacks(bytes);
+    }
+
     // ---- a caller that gets a refusal gives its buffer up ----
 
     /** Whether so many bytes of changes are too many to wait for a replica, a slot move or a file. */

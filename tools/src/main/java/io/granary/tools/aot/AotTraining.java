@@ -3,6 +3,7 @@ package io.granary.tools.aot;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.rehearsal.Cast;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.SilentReplica;
@@ -24,36 +25,12 @@ import java.util.concurrent.CompletionException;
  */
 public final class AotTraining {
 
-    private static final int SCRIPT_CALLS = 300;
+    /** The cache has the profiles of the methods that the second compiler has taken, which it does after some 5,000 calls. */
+    private static final int ROUNDS = 5000;
     /** With this many keys, the compiler compiles all code that a primary runs for a full sync. */
     private static final int KEYS = 60_000;
     private static final int BATCH = 500;
     private static final int ROUNDS_WHILE_SYNCING = 20;
-    /** Frequent commands of clients and tools, from every command family. All keys are in one slot. */
-    private static final List<String> COMMANDS = List.of(
-            "HELLO 3", "HELLO 2", "CLIENT SETINFO LIB-NAME granary", "CLIENT SETNAME rehearsal", "CLIENT ID", "CLIENT LIST",
-            "COMMAND COUNT", "COMMAND DOCS GET", "COMMAND", "CONFIG GET maxmemory", "DBSIZE", "INFO", "INFO everything",
-            "CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER INFO", "CLUSTER MYID", "ROLE", "PING", "ECHO x",
-            "SET {a}1 1 PX 100000", "SET {a}1 1 KEEPTTL GET", "SET {a}2 x NX EX 100", "SET {a}2 x XX", "SETEX {a}3 100 x",
-            "GETSET {a}2 y", "GETEX {a}2 PERSIST", "GETDEL {a}2", "MSET {a}1 1 {a}2 2 {a}3 3", "MGET {a}1 {a}2 {a}3 {a}4",
-            "INCRBY {a}1 5", "DECR {a}1", "INCRBYFLOAT {a}1 1.5", "APPEND {a}2 more", "STRLEN {a}2", "SETRANGE {a}2 1 xx",
-            "GETRANGE {a}2 0 -1", "EXPIRE {a}1 100", "PEXPIREAT {a}1 9999999999999", "TTL {a}1", "PTTL {a}1", "PERSIST {a}1",
-            "TYPE {a}1", "OBJECT ENCODING {a}1", "EXISTS {a}1 {a}2", "SCAN 0 COUNT 100", "RENAME {a}1 {a}4", "COPY {a}4 {a}1",
-            "DUMP {a}4", "MULTI", "SET {a}1 1", "INCR {a}1", "EXEC", "WATCH {a}1", "UNWATCH", "MULTI", "DISCARD",
-            "TOUCH {a}1", "WAIT 0 1", "UNLINK {a}1 {a}2", "DEL {a}3 {a}4", "MEMORY USAGE {a}1", "SLOWLOG GET", "LATENCY LATEST",
-            "MEMORY PURGE");
-
-    /** The usual work of scripts: calls, tables, strings, JSON. */
-    private static final String SCRIPT = """
-            local state = cjson.decode(redis.call('GET', KEYS[1]) or '{"n":0,"tags":["a"]}')
-            state.n = state.n + tonumber(ARGV[1])
-            for i, tag in ipairs(state.tags) do state.tags[i] = string.format('%s%d', tag:sub(1, 1), i) end
-            redis.call('SET', KEYS[1], cjson.encode(state), 'PX', 100000)
-            return {state.n, #cmsgpack.pack(state), table.concat(state.tags, ',')}
-            """;
-    private static final String LIBRARY = "#!lua name=rehearsal\n"
-            + "redis.register_function('rehearse', function(keys, args) return redis.call('GET', keys[1]) end)";
-
     private static final String VALUE = "v".repeat(64);
     /** For each step. On a busy machine, one takes more than a minute. */
     private static final int SECONDS = 300;
@@ -69,7 +46,7 @@ public final class AotTraining {
 
     public static void main(String[] arguments) throws IOException {
         Path dist = Path.of(arguments[0]).toAbsolutePath();
-        Path stage = Files.createTempDirectory("granary-rehearsal");
+        Path stage = Files.createTempDirectory("granary-training");
         try {
             new AotTraining(dist, stage).play();
             remove(stage);
@@ -103,8 +80,11 @@ public final class AotTraining {
                 throw new IOException(Files.readString(stage.resolve("cli.out")).strip());
             }
             try (Connection connection = Connection.open(Address.local(port), ASK_TIMEOUT_MS)) {
-                FrequentCalls.make(Address.local(port), connection);
-                play(connection);
+                if (!Deadline.inSeconds(SECONDS).await(() -> connection.text("INFO", "server").contains("rehearsing:0"))) {
+                    throw new IOException("the rehearsal does not end");
+                }
+                Cast.playAt(port, ROUNDS);
+                connection.call("MEMORY", "PURGE");
                 playReplica(connection, Address.local(port));
             }
             try (ClusterScene scene = new ClusterScene(Address.local(port), dist, stage, Deadline.inSeconds(SECONDS))) {
@@ -120,21 +100,6 @@ public final class AotTraining {
         Path runtime = dist.resolve("runtime");
         Path java = Files.exists(runtime) ? runtime : Path.of(System.getProperty("java.home"));
         Files.copy(java.resolve("release"), dist.resolve("lib/aot.release"), StandardCopyOption.REPLACE_EXISTING);
-    }
-
-    private static void play(Connection connection) throws IOException {
-        connection.call("FUNCTION", "LOAD", LIBRARY);
-        String sha1 = connection.text("SCRIPT", "LOAD", SCRIPT);
-        for (int i = 0; i < SCRIPT_CALLS; i++) {
-            connection.call("EVAL", SCRIPT, "1", "{a}script", "1");
-            connection.call("EVALSHA", sha1, "1", "{a}script", "1");
-            connection.call("FCALL", "rehearse", "1", "{a}script");
-        }
-        for (int i = 0; i < 2; i++) {
-            for (String command : COMMANDS) {
-                connection.call((Object[]) command.split(" "));
-            }
-        }
     }
 
     /**
@@ -182,6 +147,7 @@ public final class AotTraining {
         ProcessBuilder builder = new ProcessBuilder(words)
                 .redirectErrorStream(true).redirectOutput(stage.resolve("cli.out").toFile());
         builder.environment().put("GRANARY_AOT_OUTPUT", stage.toString());
+        builder.environment().remove("GRANARY_REHEARSAL");
         builder.environment().put("JAVA25_HOME", System.getProperty("java.home"));
         return builder.start();
     }

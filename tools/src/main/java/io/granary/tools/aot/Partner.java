@@ -15,7 +15,7 @@ record Partner(Address address, Process process) {
         Path folder = Files.createDirectories(stage.resolve("partner-" + address.port()));
         Process process = new ProcessBuilder(dist.resolve("bin/granary-server").toString(),
                 "--port", Integer.toString(address.port()), "--bind", address.host(), "--dir", folder.toString(),
-                "--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0")
+                "--cluster-enabled", "yes", "--rehearsal", "no", "--save", "", "--repl-diskless-sync-delay", "0")
                 .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
         process.getOutputStream().close();
         return new Partner(address, process);
