@@ -51,14 +51,17 @@ record Roles(Succession succession, DiskWatch diskWatch, PrimarySpread spread) {
                 .noneMatch(problem -> AGAINST_FAILOVER.contains(problem.code()) && problem.effect() != Effect.NONE);
     }
 
-    /** A failover ends the slot moves of a primary. A replica that is not in sync would make its primary pause the writes in vain. */
+    /**
+     * A failover ends the slot moves of a primary. A replica that is not in sync would make its primary pause the writes in vain, and one
+     * that still rehearses would be slow.
+     */
     private static boolean isReady(Parts node) {
         Replication replication = node.copies().replication();
         if (!replication.isReplica()) {
             return !node.moves().migrations().isUrgent();
         }
         CountedReplicas counted = replication.counted();
-        return replication.state().connected()
+        return replication.state().connected() && !node.base().condition().rehearsing()
                 && (counted == null || counted.nodes().contains(node.peers().cluster().view().myself().id()));
     }
 

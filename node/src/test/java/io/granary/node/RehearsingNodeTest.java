@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.InfoText;
+import io.granary.node.kit.Scrape;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -102,10 +103,24 @@ class RehearsingNodeTest {
         start(new Length(Integer.MAX_VALUE, PATIENCE.toMillis()), List.of());
 
         assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
-        assertThat(InfoText.of(client, "server").number("rehearsing")).isOne();
+        int metrics = Scrape.open(client);
+        assertThat(Scrape.get(metrics, "/readyz").body()).isEqualTo("rehearsing\n");
         client.configure("rehearsal", "no");
 
         assertThat(logAtTheEnd()).contains("The rehearsal has ended early: it was turned off");
+        assertThat(Scrape.get(metrics, "/readyz").body()).isEqualTo("ok\n");
+    }
+
+    @Test
+    void anOwnerOfSlotsIsReadyDuringItsRehearsal() throws Exception {
+        start(new Length(Integer.MAX_VALUE, PATIENCE.toMillis()), List.of("--cluster-enabled", "yes"));
+        int metrics = Scrape.open(client);
+        client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+
+        await().atMost(PATIENCE).until(() -> Scrape.get(metrics, "/readyz").statusCode() == 200);
+        assertThat(InfoText.of(client, "server").number("rehearsing")).isOne();
+        client.configure("rehearsal", "no");
+        assertThat(logAtTheEnd()).contains("it was turned off");
     }
 
     @Test

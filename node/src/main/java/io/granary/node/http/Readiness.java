@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 
 /**
  * Checks whether clients can use the node: it has loaded its data, its cluster is up, and a replica is in sync with its
- * primary. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve its slots.
+ * primary. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve its slots. For the
+ * same reason, an owner of slots is ready during its rehearsal.
  */
 public final class Readiness {
 
@@ -50,14 +51,17 @@ public final class Readiness {
             return "the node " + problem.get().cause();
         }
         ClusterView cluster = view.get();
-        if (cluster == null) {
-            return "";
-        }
-        if (!cluster.ok()) {
+        if (cluster != null && !cluster.ok()) {
             return "the cluster is down: " + cluster.downReason();
         }
+        if (cluster != null && !cluster.ownedBy(cluster.myself()).isEmpty()) {
+            return "";
+        }
         // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
-        return choosesRole.getAsBoolean() && cluster.ownedBy(cluster.myself()).isEmpty() ? "choosing its role in the cluster" : "";
+        if (cluster != null && choosesRole.getAsBoolean()) {
+            return "choosing its role in the cluster";
+        }
+        return condition.rehearsing() ? "rehearsing" : "";
     }
 
     private static boolean makesUnready(Problem problem) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.Node;
+import io.granary.node.Rehearsing;
 import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
@@ -92,6 +93,10 @@ public class JvmServer extends JvmMachine implements AutoCloseable {
 
     public final ClusterView view() {
         return running().node.cluster().view();
+    }
+
+    public void rehearsing(boolean on) {
+        Rehearsing.set(running().node, on);
     }
 
     /** Whether the running node would end its process because of an internal fault. */

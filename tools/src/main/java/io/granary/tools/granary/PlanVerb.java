@@ -7,6 +7,7 @@ import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.KeysRejectedException;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Rehearsals;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
@@ -106,9 +107,11 @@ final class PlanVerb {
     }
 
     private MemoryCheck memoryCheck(Survey survey, Plan plan) throws IOException {
-        List<NodeReport> targets = survey.primaries().stream()
-                .filter(node -> plan.moves().stream().anyMatch(move -> move.target().equals(node.id()))).toList();
-        return MemoryCheck.of(survey, targets, options.access(), "Give these nodes fewer slots, or raise their limits");
+        return MemoryCheck.of(survey, targets(survey, plan), options.access(), "Give these nodes fewer slots, or raise their limits");
+    }
+
+    private static List<NodeReport> targets(Survey survey, Plan plan) {
+        return survey.primaries().stream().filter(node -> plan.moves().stream().anyMatch(move -> move.target().equals(node.id()))).toList();
     }
 
     /** The costs of the slots of all sources. */
@@ -188,6 +191,7 @@ final class PlanVerb {
 
     /** Moves the slots and shows the progress. Returns the result for programs. */
     private Map<String, Object> move(Survey survey, Plan plan) throws IOException {
+        new Rehearsals(targets(survey, plan)).await(options.access(), screen::say);
         PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, census(survey, plan, Measure.KEYS));
         MemoryCheck memory = memoryCheck(survey, plan);
         double seconds;

@@ -171,6 +171,11 @@ final class UpgradeCommand implements Callable<Integer> {
         }
 
         @Override
+        public void waiting(String reason) {
+            options.screen().say(reason);
+        }
+
+        @Override
         public void tookOver(Failover.Outcome outcome) {
             options.screen().say(String.format(Locale.ROOT, "%s is primary in place of %s (%.2f s)", outcome.successor().address(),
                     outcome.former().address(), outcome.seconds()));

@@ -11,6 +11,7 @@ import io.granary.tools.cluster.Failover.Manner;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Rehearsals;
 import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -70,6 +71,9 @@ public final class RollingUpgrade {
         void restarted(NodeReport before, NodeReport after, double seconds);
 
         void tookOver(Failover.Outcome outcome);
+
+        /** The upgrade waits for this reason. */
+        void waiting(String reason);
     }
 
     /**
@@ -128,7 +132,7 @@ public final class RollingUpgrade {
     }
 
     private Survey restartAll() throws IOException {
-        Survey survey = soundCluster();
+        Survey survey = readyCluster();
         if (!remaining(survey).isEmpty()) {
             try (Links links = new Links(access.waiting(timeoutMs))) {
                 RestartRules.requireNothingToUndo(survey, links);
@@ -156,7 +160,7 @@ public final class RollingUpgrade {
             } else {
                 handOver(survey, next);
             }
-            survey = soundCluster();
+            survey = readyCluster();
         }
         throw new ClusterUnhealthy("the primaries of the cluster change again and again; the logs of the nodes say why");
     }
@@ -216,6 +220,18 @@ public final class RollingUpgrade {
             }
             Deadline.pause(SURVEY_MS);
         }
+    }
+
+    /** Waits until the cluster has no problem, and its new processes are fast enough to take over. */
+    private Survey readyCluster() throws IOException {
+        Survey survey = soundCluster();
+        Rehearsals rehearsals = new Rehearsals(survey.answering());
+        if (rehearsals.areOver()) {
+            return survey;
+        }
+        Spreading.pause(survey.answering(), Rehearsals.LIMIT_MS + 2L * timeoutMs, access);
+        rehearsals.await(access, news::waiting);
+        return soundCluster();
     }
 
     /** Waits until the cluster has no problem. */

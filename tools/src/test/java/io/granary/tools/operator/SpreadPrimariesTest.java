@@ -96,6 +96,15 @@ class SpreadPrimariesTest extends WithOperator {
     }
 
     @Simulated
+    void aReplicaGetsNoSlotsBeforeItsRehearsalHasEnded() {
+        loseAndReturn("a");
+        site.servers().forEach(server -> server.rehearsing(machineOf(server).equals("a")));
+        assertStays("bbc");
+        site.servers().forEach(server -> server.rehearsing(false));
+        awaitPrimaries("abc");
+    }
+
+    @Simulated
     void theDirectiveTurnsItOff() throws IOException {
         loseAndReturn("a");
         spread("no");
