@@ -82,7 +82,7 @@ public final class FlushedKeys {
     }
 
     /** Whether keys can come back. {@link #keys} also counts those that are given up, until they are freed. */
-    public boolean canComeBack() {
+    boolean canComeBack() {
         return keys() > 0 && tables.values().stream().anyMatch(this::keeps);
     }
 

@@ -473,6 +473,12 @@ public final class Keyspace implements AutoCloseable {
         return stats.toFree() > 0 || reclaimer.isCounting();
     }
 
+    /** Whether flushed keys can come back, now or after {@link #isFlushing}. It asks in the order in which their tables are passed on. */
+    public boolean canUndoFlush() {
+        SnapshotWalk walk = snapshot.get();
+        return (walk != null && walk.holdsBack(flushed())) || reclaimer.isCounting() || flushed().canComeBack();
+    }
+
     /** The keys that FLUSHALL and FLUSHDB have removed and that may come back. */
     public FlushedKeys flushed() {
         return reclaimer.flushed();

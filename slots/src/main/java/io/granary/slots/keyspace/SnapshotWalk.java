@@ -226,6 +226,11 @@ public final class SnapshotWalk {
         flushed.add(new Flushed(part, store, its, table));
     }
 
+    /** Whether this walk still has to read a table whose keys may come back. */
+    boolean holdsBack(FlushedKeys kept) {
+        return flushed.stream().anyMatch(each -> kept.keeps(each.table));
+    }
+
     // -- the walk
 
     /**
@@ -411,9 +416,10 @@ public final class SnapshotWalk {
         }
         if (flushedBucket == end) {
             flushedBucket = 0;
-            flushed.remove();
             from.notes.clear();
+            // in this order, so that Keyspace.canUndoFlush() does not miss the table
             keyspace.freeLater(from.table);
+            flushed.remove();
         }
     }
 

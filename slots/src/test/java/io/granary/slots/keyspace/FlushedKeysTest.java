@@ -189,6 +189,27 @@ class FlushedKeysTest {
     }
 
     @Test
+    void aFlushCanBeUndoneWhileASnapshotReadsItAndWhileItIsCounted() {
+        try (Fixture fixture = new Fixture(false)) {
+            fixture.keyspace.flushed().want(true);
+            fill(fixture, 1000);
+            SnapshotWalk walk = fixture.keyspace.snapshot(null, (_, _, _, _) -> { });
+            walk.begin(() -> { });
+            fixture.keyspace.flushForUser(0, true, 1);
+            do {
+                assertThat(fixture.keyspace.canUndoFlush()).isTrue();
+            } while (walk.step(1000));
+            assertThat(fixture.keyspace.flushed().keys()).isZero();
+            assertThat(fixture.keyspace.canUndoFlush()).isTrue();
+            reclaim(fixture);
+            assertThat(fixture.keyspace.canUndoFlush()).isTrue();
+
+            fixture.keyspace.flushed().giveUp(LATER);
+            assertThat(fixture.keyspace.canUndoFlush()).isFalse();
+        }
+    }
+
+    @Test
     void aProgramThatFlushesAgainAndAgainFillsNoHeap() {
         try (Fixture fixture = new Fixture(false)) {
             FlushedKeys flushed = fixture.keyspace.flushed();

@@ -29,7 +29,7 @@ record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean t
         return String.join("\n", site,
                 "living:" + view.nodes().stream().filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
                         .map(node -> node.id().hex()).collect(Collectors.joining(" ")),
-                "undoable:" + services.dispatch().get().keyspace().flushed().canComeBack(),
+                "undoable:" + services.dispatch().get().keyspace().canUndoFlush(),
                 "time:" + services.clock().unixMs(),
                 "tls:" + services.following().requireSite().pair().tls());
     }
