@@ -374,6 +374,9 @@ public final class Node implements Server {
         base.tls().close();
         copies.appendOnlyFile().close();
         clients.scripting().close();
-        storage.close();
+        // A late event loop would crash the process, which may have other nodes.
+        if (loops.haveEnded()) {
+            storage.close();
+        }
     }
 }

@@ -27,13 +27,12 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
 
     @Override
     public void start(Runnable listening) throws StartFailure {
-        base.condition().rehearsing(true);
+        base.condition().rehearsingWhile(() -> true);
         node.start(listening);
+        Rehearsal rehearsal = new Rehearsal(this, length, base.clock(), base.log());
+        base.condition().rehearsingWhile(rehearsal::isUnderWay);
         // the threads of the stand-ins inherit the priority
-        base.threads().with(ThreadPriority.BACKGROUND).start("rehearsal", () -> {
-            new Rehearsal(this, length, base.clock(), base.log()).run();
-            base.condition().rehearsing(false);
-        });
+        base.threads().with(ThreadPriority.BACKGROUND).start("rehearsal", rehearsal);
     }
 
     @Override

@@ -6,6 +6,6 @@ public final class Rehearsing {
     private Rehearsing() {}
 
     public static void set(Node node, boolean on) {
-        node.base().condition().rehearsing(on);
+        node.base().condition().rehearsingWhile(() -> on);
     }
 }

@@ -127,6 +127,7 @@ class RehearsingNodeTest {
     void aRehearsalEndsAtItsLimit() throws Exception {
         start(new Length(Integer.MAX_VALUE, 500), List.of());
 
-        assertThat(logAtTheEnd()).contains("The rehearsal has ended early: its time is over");
+        await().atMost(PATIENCE).untilAsserted(
+                () -> assertThat(logAtTheEnd()).contains("The rehearsal has ended early: its time is over"));
     }
 }

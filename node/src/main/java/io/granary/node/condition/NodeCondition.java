@@ -5,6 +5,7 @@ import io.granary.node.process.ProcessMemory;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ public final class NodeCondition {
     private volatile boolean loading;
     private volatile boolean loadingBeside;
     private volatile boolean arriving;
-    private volatile boolean rehearsing;
+    private volatile BooleanSupplier rehearsing = () -> false;
     private volatile boolean importing;
     private volatile boolean emptied;
     private volatile boolean unsaved;
@@ -123,11 +124,11 @@ public final class NodeCondition {
 
     /** Whether the rehearsal has not ended. The node serves clients, but planned changes should not bring it more. */
     public boolean rehearsing() {
-        return rehearsing;
+        return rehearsing.getAsBoolean();
     }
 
-    public void rehearsing(boolean on) {
-        rehearsing = on;
+    public void rehearsingWhile(BooleanSupplier underWay) {
+        rehearsing = underWay;
     }
 
     /** Whether this node has just joined its cluster, and does not know the users, functions and settings there yet. */

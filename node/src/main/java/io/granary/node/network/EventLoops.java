@@ -241,6 +241,11 @@ public final class EventLoops implements AutoCloseable {
         });
     }
 
+    /** Whether {@link #close} has ended all event loops. */
+    public boolean haveEnded() {
+        return group.terminationFuture().isDone() && (standaloneGroup == null || standaloneGroup.terminationFuture().isDone());
+    }
+
     /**
      * Ends event loops. A thread that is stuck does not keep the process from ending.
      *

@@ -35,7 +35,7 @@ final class Actor implements Closeable {
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             channel.socket().setSoTimeout(TIMEOUT_MS);
-            channel.connect(new InetSocketAddress(HOST, port));
+            channel.socket().connect(new InetSocketAddress(HOST, port), TIMEOUT_MS);
             if (tls != null) {
                 encrypted = tls.dial(plain, TIMEOUT_MS);
             }

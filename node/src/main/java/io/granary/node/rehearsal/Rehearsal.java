@@ -34,10 +34,17 @@ public final class Rehearsal implements Runnable {
      * How long a rehearsal is.
      *
      * @param rounds those of a main act. A round has some 35 requests
-     * @param limitMs when it ends in any case, because planned changes wait for it
+     * @param limitMs when it takes no further step
      */
     public record Length(int rounds, long limitMs) {
         public static final Length USUAL = new Length(1000, 30_000);
+
+        private static final long STOP_MS = 5000;
+
+        /** How long planned changes wait at most. The stand-ins have to stop after the limit, and may hang. */
+        public long waitMs() {
+            return limitMs + STOP_MS;
+        }
     }
 
     /** The real node. */
@@ -65,6 +72,7 @@ public final class Rehearsal implements Runnable {
     private final Clock clock;
     private final NodeLog log;
     private final long begunNanos;
+    private volatile boolean ended;
     private long restedNanos;
     private long seenWorkNanos;
 
@@ -86,11 +94,17 @@ public final class Rehearsal implements Runnable {
             log.notice("The rehearsal has ended after " + elapsedMs() + " ms");
         } catch (IOException reason) {
             log.notice("The rehearsal has ended early: " + reason.getMessage());
-        } catch (RuntimeException | OutOfMemoryError failure) {
-            // the system may have no further threads or address space
+        } catch (RuntimeException | Error failure) {
+            // The system may have no further threads or address space. An Error that left this thread would end the real node.
             log.warning("The rehearsal has failed, and the node goes on without it", failure);
         }
         collectGarbageIfIdle();
+        ended = true;
+    }
+
+    /** Whether planned changes should wait. */
+    public boolean isUnderWay() {
+        return !ended && elapsedMs() <= length.waitMs();
     }
 
     /** The stand-ins have reached the old generation. A full collection pauses the node, so one with clients keeps this garbage. */

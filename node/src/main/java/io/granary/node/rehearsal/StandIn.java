@@ -59,11 +59,16 @@ final class StandIn implements Closeable {
             tlsPort = tls == null || own.number("tls-port").value() == 0 ? 0 : encrypted.getLocalPort();
         }
         server = nodes.apply(configuration(own), new NoDisk());
+        boolean started = false;
         try {
             server.start();
+            started = true;
         } catch (StartFailure failure) {
-            server.stop();
             throw new IOException(failure.getMessage(), failure);
+        } finally {
+            if (!started) {
+                server.stop();
+            }
         }
     }
 

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 /** Keeps a planned change from bringing clients to a node whose code the JVM has not compiled yet. */
 public final class Rehearsals {
 
-    /** The longest wait for all nodes together: the limit of a rehearsal, and the time in which its stand-ins stop. */
-    public static final long LIMIT_MS = Rehearsal.Length.USUAL.limitMs() + 5000;
+    /** The longest wait for all nodes together. */
+    public static final long LIMIT_MS = Rehearsal.Length.USUAL.waitMs();
 
     /** Each question lets the rehearsal rest. */
     private static final int POLL_MS = 200;

@@ -105,7 +105,7 @@ final class SimulatedPod implements AutoCloseable {
         builder.environment().putAll(environment);
         builder.environment().putAll(Map.of(
                 "PATH", surroundings.image().bin() + ":" + System.getenv("PATH"), "JAVA25_HOME", System.getProperty("java.home"),
-                "JAVA_OPTS", TestLauncher.SHORT_LIFE + " " + hosts, "GRANARY_CLI_OPTS", hosts));
+                "JAVA_OPTS", TestLauncher.SHORT_LIFE + " " + hosts, "GRANARY_CLI_OPTS", hosts, "GRANARY_REHEARSAL", "no"));
         return RunningProgram.start(builder, files);
     }
 
