@@ -34,6 +34,7 @@ import io.granary.node.network.FileClient;
 import io.granary.node.pubsub.PubSubCommands;
 import io.granary.node.pubsub.PubSubReports;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.replicas.ForgottenReplicas;
 import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.node.replication.replicas.Replicas;
@@ -146,7 +147,8 @@ final class NodeCommands {
         Replication replication = copies.replication();
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, base.log()).table());
+        ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), base.condition(), peers.cluster()::view);
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());
     }

@@ -7,6 +7,9 @@ import io.granary.gossip.NodeView;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.FolderCopy;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * An operator who adds and removes nodes of a simulated cluster, and replaces lost disks: docs/operating/troubleshooting.md. {@code CLUSTER
@@ -105,13 +109,20 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
         }
     }
 
-    /** The folder stays as it is if it has the only copy of a shard, or knows a node that an operator would have to remove again. */
+    /**
+     * The folder stays as it is if it has the only copy of a shard, or knows a node that an operator would have to remove again. So does one
+     * that knows no other node: its node could not ask any, and an operator would have to decide ({@code ForgottenReplicaTest}).
+     */
     void setBack(int port) {
         Set<NodeId> known = new HashSet<>();
         List<FolderCopy> copies = new ArrayList<>();
         turns.together(() -> {
             known.addAll(knownNodes());
-            cluster.restart(port, false, () -> copies.add(FolderCopy.of(folder(port), cluster.disk(port))));
+            cluster.restart(port, false, () -> {
+                if (hasStoredAnotherNode(port)) {
+                    copies.add(FolderCopy.of(folder(port), cluster.disk(port)));
+                }
+            });
         });
         Pause.ms(ThreadLocalRandom.current().nextInt(COPY_AGE_MS_MAX));
         turns.alone(() -> {
@@ -123,6 +134,14 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
                 });
             }
         });
+    }
+
+    private boolean hasStoredAnotherNode(int port) {
+        try (Stream<String> lines = Files.lines(folder(port).resolve("nodes.conf"))) {
+            return lines.filter(line -> line.matches("\\p{XDigit}{40} .*")).count() > 1;
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     private Set<NodeId> knownNodes() {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -59,7 +60,7 @@ final class Advice {
             case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(problem.advice());
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(problem.advice());
             case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
-            case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
+            case REPLICA_LINK -> forLink(node, problem).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
@@ -89,6 +90,25 @@ final class Advice {
 
     String only(NodeReport node, String command) {
         return survey.command("call", command + " --only-node " + node.address());
+    }
+
+    private Optional<String> forLink(NodeReport replica, NodeProblem problem) {
+        Optional<NodeReport> primary = survey.find(replica.self().primaryId());
+        return causedBy(replica, primary.stream().toList()).or(() -> primary.flatMap(found -> forgotten(replica, found, problem)));
+    }
+
+    /** Both ways out if a primary does not know its replica. The calls begin at the replica, which knows both nodes. */
+    private Optional<String> forgotten(NodeReport replica, NodeReport primary, NodeProblem problem) {
+        if (!primary.reachable() || problem.number("syncing", 0) == 1
+                || primary.known().stream().anyMatch(entry -> entry.id().equals(replica.id()))) {
+            return Optional.empty();
+        }
+        String meet = Stream.of(Formation.meet(replica.address(), replica.self().busPort())).map(String::valueOf)
+                .collect(Collectors.joining(" "));
+        return Optional.of("To keep the data of the replica, first run "
+                + survey.caller().command("call", replica.address(), "CLUSTER FAILOVER TAKEOVER --only-node " + replica.address())
+                + ". Then, or to keep the data of the primary, run "
+                + survey.caller().command("call", replica.address(), meet + " --only-node " + primary.address()));
     }
 
     /** One call reaches one node, or all. */

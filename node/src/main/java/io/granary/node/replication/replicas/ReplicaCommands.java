@@ -43,15 +43,19 @@ public final class ReplicaCommands {
     private final Replication replication;
     private final PeerProtection protection;
     private final OlderReplicas older;
+    private final ForgottenReplicas forgotten;
     private final NodeLog log;
     /** The attribute of a connection that stores what its client has told with REPLCONF. */
     private final AttributeKey<ReplicaCapabilities> key = AttributeKey.valueOf(ReplicaCommands.class, "terms");
 
-    public ReplicaCommands(Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, NodeLog log) {
+    public ReplicaCommands(
+            Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, ForgottenReplicas forgotten,
+            NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
         this.older = older;
+        this.forgotten = forgotten;
         this.log = log;
     }
 
@@ -106,6 +110,7 @@ public final class ReplicaCommands {
             older.requireNoNewMember(session, terms, historyId);
         }
         long next = next(call);
+        forgotten.requireNoLaterWrites(terms, historyId, next);
         session.flush();
         replicas.synchronize(session, terms, historyId, next);
     }

@@ -1,0 +1,41 @@
+package io.granary.node.replication.replicas;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.WriteQuorum;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.replication.Dataset;
+import io.granary.node.replication.ReplicationLog;
+import io.granary.slots.command.CommandException;
+import java.util.function.Supplier;
+
+/**
+ * Protects the data of a replica whose primary has forgotten it. A primary that starts waits for the nodes of its shard that it knows or
+ * hears of. But its folder may be older than all other nodes of its cluster. It then serves at once, and a full sync would replace the only
+ * copy of the later writes.
+ */
+public final class ForgottenReplicas {
+
+    private final ReplicationLog history;
+    private final Dataset dataset;
+    private final NodeCondition condition;
+    private final Supplier<ClusterView> view;
+
+    /** @param view asked only with a write quorum, which needs cluster mode */
+    public ForgottenReplicas(Replicas replicas, Dataset dataset, NodeCondition condition, Supplier<ClusterView> view) {
+        this.history = replicas.history();
+        this.dataset = dataset;
+        this.condition = condition;
+        this.view = view;
+    }
+
+    /** Refuses an unknown node that has writes of this shard which this primary lacks. An operator decides with CLUSTER MEET. */
+    void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
+        WriteQuorum.Follower replica = terms.identity();
+        if (replica != null && condition.writeQuorum() && dataset.epochOf(historyId, next - 1) != ReplicationStatus.NO_EPOCH
+                && !history.ids().continues(historyId, next) && view.get().node(replica.node()) == null) {
+            throw new CommandException("NOMASTERLINK This master does not know the replica, and lacks some of its writes. It may have "
+                    + "started from an older folder");
+        }
+    }
+}
