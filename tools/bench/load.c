@@ -1,13 +1,14 @@
 /*
  * A client that sends GETs and SETs for random keys to a server or a cluster on 127.0.0.1, and notes how long each request takes.
  *
- *   load [-c CLIENTS] [-k KEYS] [-d LEAST_BYTES] [-D MOST_BYTES] [-s PERCENT_OF_SETS] [-e SECONDS] [-p PIPELINE | -r RATE] [-f] PORT
+ *   load [-c CLIENTS] [-k KEYS] [-d LEAST_BYTES] [-D MOST_BYTES] [-s PERCENT_OF_SETS] [-e SECONDS] [-p PIPELINE | -r RATE] [-f] [-o] PORT
  *
  *   -p  each client sends so many requests, and the next ones when all are answered
  *   -r  all clients together send so many requests a second, without waiting for replies. The time of a request begins when it was due.
  *       So a server that stops for a second is charged with all requests of this second
  *   -e  each SET has a random expiry of at most so many seconds
  *   -f  sets each key once, and ends
+ *   -o  the cluster has one shard, so MOVED names the owner of all slots. A node may end if it has no unanswered requests
  *
  * For each line on its standard input, it prints the requests that were answered since the previous line: the number of errors, and then
  * MICROSECONDS:COUNT for each time that occurred, rounded down by less than 1 %. At the end of its input, it waits for all replies and
@@ -61,7 +62,7 @@ struct connection {
 };
 
 static long clients = 50, keys = 1000000, least_bytes = 64, most_bytes, set_percent = 25, expiry_seconds, pipeline = 1, rate;
-static bool fills;
+static bool fills, one_shard;
 
 static int epoll;
 static int ports[NODES_MAX];
@@ -264,7 +265,7 @@ static void answered(struct connection *connection) {
     if (connection->line[0] == '-') {
         unsigned slot, port;
         if (sscanf(connection->line, "-MOVED %u %*[^:]:%u", &slot, &port) == 2 && slot < SLOTS) {
-            owners[slot] = node_at(port);
+            memset(one_shard ? owners : owners + slot, node_at(port), one_shard ? SLOTS : 1);
             flush(encode(connection->client, request));
             return;
         }
@@ -284,7 +285,11 @@ static void receive(struct connection *connection) {
     static char input[READ_BYTES];
     long bytes = checked(read(connection->socket, input, sizeof input), "read");
     if (!bytes) {
-        fail("the server has closed a connection");
+        if (!one_shard || !STAILQ_EMPTY(&connection->unanswered)) {
+            fail("the server has closed a connection");
+        }
+        close(connection->socket);
+        connection->socket = 0;
     }
     for (long at = 0; at < bytes; ) {
         if (connection->skipped_bytes) {
@@ -325,7 +330,7 @@ static void read_input(void) {
 }
 
 static void read_options(int count, char **arguments) {
-    for (int option; (option = getopt(count, arguments, "c:k:d:D:s:e:p:r:f")) != -1; ) {
+    for (int option; (option = getopt(count, arguments, "c:k:d:D:s:e:p:r:fo")) != -1; ) {
         switch (option) {
             case 'c': clients = atol(optarg); break;
             case 'k': keys = atol(optarg); break;
@@ -336,6 +341,7 @@ static void read_options(int count, char **arguments) {
             case 'p': pipeline = atol(optarg); break;
             case 'r': rate = atol(optarg); break;
             case 'f': fills = true; break;
+            case 'o': one_shard = true; break;
             default: exit(2);
         }
     }

@@ -26,17 +26,30 @@ class Node:
         if accepts(port):
             raise SystemExit(f"another server listens on port {port}; choose others with --port")
         self.port = port
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="granary-bench.")))
-        log = stack.enter_context(open(folder / "log", "w"))
-        self.process = stack.enter_context(subprocess.Popen(
-            [*(["taskset", "-c", cores] if cores else []), program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-             "--dir", folder, *directives], stdout=log, stderr=log))
-        stack.callback(self.process.kill)
-        if not listens(self.process, port):
-            raise SystemExit(f"{program} does not start:\n{(folder / 'log').read_text()}")
-        connection = stack.enter_context(socket.create_connection(("127.0.0.1", port), STEP_SECONDS_MAX))
-        self.stream = stack.enter_context(connection.makefile("rwb"))
+        self.stack = stack
+        self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="granary-bench.")))
+        self.command = [*(["taskset", "-c", cores] if cores else []), program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
+                        "--dir", self.folder, *directives]
+        self.start()
+
+    def start(self):
+        """Starts a process in the node's folder."""
+        log = self.stack.enter_context(open(self.folder / "log", "a"))
+        self.process = self.stack.enter_context(subprocess.Popen(self.command, stdout=log, stderr=log))
+        self.stack.callback(self.process.kill)
+        if not listens(self.process, self.port):
+            raise SystemExit(f"the server does not start:\n{(self.folder / 'log').read_text()}")
+        connection = self.stack.enter_context(socket.create_connection(("127.0.0.1", self.port), STEP_SECONDS_MAX))
+        self.stream = self.stack.enter_context(connection.makefile("rwb"))
         wait_until(lambda: self.info("persistence")["loading"] == "0", "the server has started")
+
+    def await_rehearsal(self):
+        wait_until(lambda: self.info("server").get("rehearsing") != "1", "the rehearsal has ended", pause=0.2)
+
+    def follow(self, primary):
+        """Becomes the replica of a node of its cluster."""
+        self.ask("CLUSTER REPLICATE", primary.ask("CLUSTER MYID"))
+        wait_until(lambda: self.info("replication").get("master_link_status") == "up", "the replica is connected")
 
     def ask(self, *words):
         """The reply to a request, as a text, a number, a list or None. An error ends the script."""
@@ -77,9 +90,9 @@ class Node:
         wait_until(moved, "the slots have moved", pause=0.01)
 
 
-def cluster(stack, program, first_port, shards, spare=0, cores=None):
+def cluster(stack, program, first_port, shards, spare=0, cores=None, directives=()):
     """The nodes of a new cluster: first the primaries, which have equal shares of the slots, and then the spare nodes without slots."""
-    nodes = [Node(stack, program, first_port + i, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", cores=cores)
+    nodes = [Node(stack, program, first_port + i, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", *directives, cores=cores)
              for i in range(shards + spare)]
     for i, node in enumerate(nodes):
         node.ask("CLUSTER", "SET-CONFIG-EPOCH", i + 1)

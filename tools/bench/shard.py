@@ -7,6 +7,9 @@ from nodes import SLOTS, Node, wait_until
 from pair import thread_times
 
 LOGIN = "AUTH app password"
+USER, RIGHTS = "ACL SETUSER app on >password &* +@all", "-@admin ~cache:* ~app:*"
+LIMIT = ["--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"]
+CLUSTER = ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"]
 # The ports of a shard, counted from the primary's.
 REPLICA, TLS, STANDALONE, METRICS, PORTS = range(1, 6)
 # What redis_exporter asks a server for each scrape.
@@ -17,8 +20,7 @@ class Shard:
     """Its nodes run on core 0, and the stack ends them. If single is true, it is one node without cluster mode, limit and patterns."""
 
     def __init__(self, stack, program, port, tls_directives, single):
-        common = [] if single else ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--maxmemory", "1gb",
-                                    "--maxmemory-policy", "allkeys-lru"]
+        common = [] if single else [*CLUSTER, *LIMIT]
         tls = ["--tls-port", str(port + TLS), *tls_directives] if tls_directives else []
         self.primary = Node(stack, program, port, *common, *tls, cores="0")
         self.replica = None if single else Node(stack, program, port + REPLICA, *common, cores="0")
@@ -27,18 +29,19 @@ class Shard:
         if self.replica:
             self._form()
         for node in self.nodes:
-            node.ask("ACL SETUSER app on >password &* +@all", "~*" if single else "-@admin ~cache:* ~app:*")
+            node.ask(USER, "~*" if single else RIGHTS)
             # Their time does not count, and the warm-up ends sooner.
             for thread, is_compiler in thread_times(node.process.pid):
                 if is_compiler:
                     os.sched_setaffinity(int(thread), {0, 1})
+        for node in self.nodes:
+            node.await_rehearsal()
 
     def _form(self):
         self.primary.ask("CLUSTER ADDSLOTSRANGE 0", SLOTS - 1)
         self.replica.ask("CLUSTER MEET 127.0.0.1", self.primary.port)
         wait_until(lambda: all("cluster_state:ok" in node.ask("CLUSTER INFO") for node in self.nodes), "the cluster has formed")
-        self.replica.ask("CLUSTER REPLICATE", self.primary.ask("CLUSTER MYID"))
-        wait_until(lambda: self.replica.info("replication").get("master_link_status") == "up", "the replica is connected")
+        self.replica.follow(self.primary)
 
     def configure(self, stack, directives, nodes=None):
         """Sets directives until the stack ends."""
