@@ -277,10 +277,12 @@ final class Export implements Runnable {
             connection = open;
             reach(JobState.READING_ESTABLISH_RESPONSE);
             FeatureLevel level = level(patiently(() -> open.order(settings.patienceMs(), begin())));
+            // a server that this cluster follows may have renewed a key that has expired here
+            boolean sendsExpired = services.keyspace().hasCopy();
             SlotExportQueue outflow = new SlotExportQueue(
                     services.allocator().get(), settings::outputBytes, services.condition().processMemory(),
                     new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
-                    level, services.keyspace().newTrees());
+                    sendsExpired, level, services.keyspace().newTrees());
             try {
                 stream(open, outflow);
             } finally {

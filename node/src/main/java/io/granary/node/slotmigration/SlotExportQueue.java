@@ -64,6 +64,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     private final LongSupplier bytesMax;
     private final ProcessMemory memory;
     private final LastUse lastUse;
+    private final boolean sendsExpired;
     private final LargeValues largeValues;
 
     // Guarded by this, as all below.
@@ -92,15 +93,18 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
     /**
      * @param bytesMax how many bytes of changes may wait; 0 for no limit
-     * @param lastUse the eviction figures to send; keys that have expired at its clock are not sent
+     * @param lastUse the eviction figures to send
+     * @param sendsExpired whether to send the keys that have expired at the clock of {@code lastUse}
      * @param level what the target and its replicas understand
      * @param trees for the snapshot thread
      */
     SlotExportQueue(
-            ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, FeatureLevel level, Trees trees) {
+            ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, boolean sendsExpired,
+            FeatureLevel level, Trees trees) {
         this.bytesMax = bytesMax;
         this.memory = memory;
         this.lastUse = lastUse;
+        this.sendsExpired = sendsExpired;
         this.blocks = new RequestBlocks(allocator);
         this.records = new RecordRequests(blocks, lastUse.unit());
         this.held = new RequestBlocks(allocator);
@@ -190,9 +194,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         }
     }
 
-    /** Whether the queue accepts nothing more, or the key has expired. */
+    /** Whether the queue accepts nothing more, or the key has expired and stays behind. */
     private boolean isOver(long expiryMs) {
-        return closed || broken != null || expiryMs >= 0 && expiryMs < lastUse.nowMs();
+        return closed || broken != null || !sendsExpired && expiryMs >= 0 && expiryMs < lastUse.nowMs();
     }
 
     @Override

@@ -130,7 +130,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         @Override
         public void value(RdbEntry entry) throws IOException {
             delay.pause();
-            boolean over = entry.expiryMs() != RdbEntry.NONE && entry.expiryMs() < startedMs && !keepExpired;
+            boolean over = entry.expiryMs() != RdbEntry.NONE && entry.expiryMs() < startedMs && !keepsExpired(entry);
             if (over) {
                 expired++;
             } else {
@@ -140,6 +140,11 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             if (!over || facts.replication() != null) {
                 add(entry);
             }
+        }
+
+        /** The primary, or the server that this cluster follows, may have renewed the key since the RDB was written. */
+        private boolean keepsExpired(RdbEntry entry) {
+            return keepExpired || keyspace.isCopy(keyspace.numbers().fromFile(entry.database()));
         }
 
         private void add(RdbEntry entry) throws IOException {

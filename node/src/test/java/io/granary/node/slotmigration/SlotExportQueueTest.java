@@ -63,7 +63,8 @@ class SlotExportQueueTest {
     private final Keyspace target = keyspace();
     private long changeBytesMax;
     private final SlotExportQueue outflow = new SlotExportQueue(
-            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, ProcessMemory.unlimited(), USE, FeatureLevel.BASE, source.newTrees());
+            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, ProcessMemory.unlimited(), USE, false, FeatureLevel.BASE,
+            source.newTrees());
 
     private static Keyspace keyspace() {
         return new Keyspace(NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);

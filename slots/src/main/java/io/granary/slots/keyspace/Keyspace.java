@@ -306,6 +306,11 @@ public final class Keyspace implements AutoCloseable {
         return copy != NO_COPY && (copy == ALL_SERVERS || numbers.standaloneServer(database) == copy);
     }
 
+    /** Whether any database is such a copy. */
+    public boolean hasCopy() {
+        return copy != NO_COPY;
+    }
+
     /** Sets which keys are such a copy: those of a standalone server, of the cluster (-1), or of {@link #ALL_SERVERS}. All locks are held. */
     public void copyTo(int standaloneServer) {
         copy = standaloneServer;
