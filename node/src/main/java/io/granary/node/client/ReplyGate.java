@@ -90,6 +90,11 @@ public final class ReplyGate {
         return isSafe(offset);
     }
 
+    /** The offset up to which the log is as safe as configured; the largest number if nothing is required. */
+    public long safeOffset() {
+        return Math.min(inFile, atReplicas);
+    }
+
     /** Whether replicas have to confirm writes, and have not confirmed anything yet. */
     public boolean awaitsFirstReplica() {
         return atReplicas == 0;

@@ -49,6 +49,11 @@ public final class SlotMarkers {
         return positions[slot] == Marker.CLEARING ? 0 : copyNumbers[slot];
     }
 
+    /** The position of the last step in a slot. */
+    public long position(int slot) {
+        return positions[slot];
+    }
+
     /** Whether a slot has lost a step of a copy, and has got no later copy. */
     public boolean lacks(int slot, long copyNumber, long position) {
         return copyNumbers[slot] < copyNumber || copyNumbers[slot] == copyNumber && positions[slot] < position;

@@ -40,6 +40,9 @@ final class Intake implements AutoCloseable {
 
         /** Begins a new copy with a snapshot. */
         Copy begin(String id, long offset) throws IOException;
+
+        /** Asks the owners for the offset of the last change that they have of the present copy; 0 if they have none. */
+        long lastChangeAtOwners() throws IOException;
     }
 
     private final FollowPlan plan;
@@ -129,6 +132,9 @@ final class Intake implements AutoCloseable {
         boolean continues = known != null && known.isContinuable();
         long soughtNanos = services.clock().nanos();
         Primary primary = servers.find(continues && known != null ? known.id() : null, lineage::accepts);
+        if (lineage.needsOwners(primary)) {
+            lineage.ownersHave(listener.lastChangeAtOwners());
+        }
         lineage.saw(primary, soughtNanos);
         lineage.require(primary);
         try (ByteConnection upstream = services.nodes().openBytes(primary.server().address(), plan.tls())) {

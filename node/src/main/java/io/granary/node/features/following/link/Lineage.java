@@ -13,8 +13,18 @@ import org.jspecify.annotations.Nullable;
  * The history of the keys that the cluster has from one link. It decides whether the data of a primary may replace them.
  *
  * <p>A server that restarts without its data offers a snapshot like any other. The cluster may then have the only copy. So a new copy begins
- * by itself only if the primary knows the replication ID of the present one, and lacks at most the changes of its last minute. That much
- * may be lost in a failover. Otherwise the link is <i>held</i> until such a primary appears, or the operator allows the new copy.
+ * by itself only if the primary knows the replication ID of the present one, and has enough of its changes. Otherwise the link is
+ * <i>held</i> until such a primary appears, or the operator allows the new copy.
+ *
+ * <pre>
+ * the primary of                       may lack
+ * a move-in                            the changes of the last minute. That much may be lost in a failover
+ * an active site                       no change
+ * an active site with a write quorum   the changes of the last minute that it has not reported as confirmed
+ * </pre>
+ *
+ * <p>A primary sends its log before the quorum has it. So each failover may lose changes that the standby has, and that no client was told
+ * of. They must not hold the link.
  */
 public final class Lineage {
 
@@ -22,6 +32,9 @@ public final class Lineage {
 
     /** The end of the received log at a time. */
     private record Sample(long nanos, long offset) {}
+
+    /** Whether the cluster is a standby. */
+    private final boolean standby;
 
     /** The copy that the owners have or are getting; null if this runner has not worked with it. */
     @GuardedBy("this")
@@ -31,9 +44,13 @@ public final class Lineage {
     @GuardedBy("this")
     private String storedId = "";
 
-    /** A primary must have the history up to this offset. */
+    /** Each primary must have the history up to this offset. */
     @GuardedBy("this")
     private long floor;
+
+    /** The offset of the last change that the owners have from earlier runners; empty until the owners were asked. */
+    @GuardedBy("this")
+    private OptionalLong atOwners = OptionalLong.empty();
 
     @GuardedBy("this")
     private final Deque<Sample> lastMinute = new ArrayDeque<>();
@@ -49,6 +66,10 @@ public final class Lineage {
     /** When an accepted primary was last asked. */
     @GuardedBy("this")
     private OptionalLong seenNanos = OptionalLong.empty();
+
+    Lineage(boolean standby) {
+        this.standby = standby;
+    }
 
     /** Takes what an earlier runner has stored. A runner of 0.2.0 stores only its checkpoint. */
     synchronized void inherit(LinkState state) {
@@ -88,6 +109,7 @@ public final class Lineage {
         if (next.snapshot() != null) {
             floor = next.start().offset();
             lastMinute.clear();
+            atOwners = OptionalLong.empty();
             admittedId = "";
         }
     }
@@ -97,20 +119,45 @@ public final class Lineage {
         if (copy != null && (lastMinute.isEmpty() || lastMinute.getLast().offset() < copy.log().end())) {
             lastMinute.add(new Sample(nowNanos, copy.log().end()));
             while (nowNanos - lastMinute.getFirst().nanos() > TOLERATED_NANOS) {
-                floor = lastMinute.removeFirst().offset();
+                floor = Math.max(floor, lastMinute.removeFirst().offset());
             }
         }
     }
 
     /** Whether the link may take its data from a primary. */
     synchronized boolean accepts(Primary primary) {
-        return isEmpty() || isAdmitted(primary) || primary.endOf(id()) >= floor;
+        return isEmpty() || isAdmitted(primary) || primary.endOf(id()) >= required(primary);
+    }
+
+    /** The offset up to which a primary must have the history. */
+    @GuardedBy("this")
+    private long required(Primary primary) {
+        return copy != null && needsAllChanges(primary) ? Math.max(floor, Math.max(copy.log().changesEnd(), atOwners.orElse(0))) : floor;
+    }
+
+    /** A primary with the ID of the copy has lost nothing. Its answer may only be older than the log that has arrived since. */
+    @GuardedBy("this")
+    private boolean needsAllChanges(Primary primary) {
+        return standby && !primary.hasQuorum() && !primary.id().equals(id());
+    }
+
+    /** Whether only the owners can tell if a primary lacks changes, because they may have more than this runner has received. */
+    synchronized boolean needsOwners(Primary primary) {
+        return copy != null && !copy.hasAllSent() && atOwners.isEmpty() && needsAllChanges(primary);
+    }
+
+    /** The last change at the owners ends at this offset. */
+    synchronized void ownersHave(long offset) {
+        atOwners = OptionalLong.of(offset);
     }
 
     /** A primary has answered a question from this time. */
     synchronized void saw(Primary primary, long askedNanos) {
         if (accepts(primary)) {
             seenNanos = OptionalLong.of(askedNanos);
+        }
+        if (standby && copy != null && primary.id().equals(copy.id())) {
+            floor = Math.max(floor, Math.min(primary.number(Primary.CONFIRMED_OFFSET), copy.log().changesEnd()));
         }
     }
 

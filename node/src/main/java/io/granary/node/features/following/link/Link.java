@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.features.following.link.LinkStatus.Phase;
@@ -16,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +44,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     private final Folder folder;
     private final Target target;
     private final UpstreamServers servers;
-    private final Lineage lineage = new Lineage();
+    private final Lineage lineage;
     private final Intake intake;
     private final OwnerConnections connections;
     private final Lag lag = new Lag();
@@ -89,6 +91,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
         this.services = services;
         folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
         target = new Target(plan, shard);
+        lineage = new Lineage(target.isStandby());
         servers = new UpstreamServers(plan, kind.questions(plan), shard, services);
         intake = new Intake(plan, kind, servers, lineage, services, folder, this, lag);
         connections = new OwnerConnections(services);
@@ -141,6 +144,10 @@ public final class Link implements Intake.Listener, AutoCloseable {
             incomplete = !ofPlan.isContinuable();
         }
         Copy copy = open(ofPlan, stored);
+        if (copy != null && copy.start().stage() == Stage.LOG) {
+            // before the intake asks whether a primary has all changes of the copy
+            lineage.adopt(copy);
+        }
         if (found != null) {
             servers.inherit(found.servers());
             if (copy != null) {
@@ -204,6 +211,18 @@ public final class Link implements Intake.Listener, AutoCloseable {
         return copy;
     }
 
+    @Override
+    public long lastChangeAtOwners() throws IOException {
+        PresentCopy now = present.get();
+        if (now == null) {
+            return 0;
+        }
+        SlotMarkers markers = new OwnerMarkers(services).read(services.view().get(), false);
+        long[] copies = now.confirmed().copyNumbers();
+        return IntStream.of(now.confirmed().slots().toArray()).filter(slot -> markers.copyNumber(slot) == copies[slot])
+                .mapToLong(slot -> Place.offsetOf(markers.position(slot))).max().orElse(0);
+    }
+
     /** Changes what is known of a copy, unless another one has replaced it. */
     private void update(Copy copy, UnaryOperator<PresentCopy> change) {
         present.updateAndGet(now -> now != null && now.copy() == copy ? change.apply(now) : now);
@@ -213,12 +232,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     private void send(Copy copy, Checkpoint first, RunnerStore stored) throws InterruptedException, IOException {
         moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
         try {
-            Checkpoint start = first;
-            if (first.place().stage() == Stage.LOG) {
-                lineage.adopt(copy);
-            } else {
-                start = awaitSnapshot(copy, first, stored);
-            }
+            Checkpoint start = first.place().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, stored);
             if (start == null) {
                 return;
             }

@@ -27,6 +27,11 @@ public record Place(Stage stage, long batches, int database, long offset) {
         return FIRST_OF_LOG + offset;
     }
 
+    /** The offset at which the unit of a step ends; 0 for a step of a snapshot. */
+    static long offsetOf(long position) {
+        return Math.max(0, position - FIRST_OF_LOG);
+    }
+
     /** The beginning of a copy. */
     static Place first(long offset) {
         return new Place(Stage.CLEAR, 0, 0, offset);

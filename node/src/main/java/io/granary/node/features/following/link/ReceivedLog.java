@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.persistence.disk.Disk;
+import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,6 +20,9 @@ final class ReceivedLog implements AutoCloseable {
     private static final long FILE_BYTES_MAX = 64L << 20;
     private static final int READ_BYTES_MAX = 128 * 1024;
     private static final String PREFIX = "log-";
+    /** What an upstream adds to its log while nothing changes. */
+    private static final List<byte[]> IDLE_REQUESTS = List.of(
+            RequestEncoder.encode("PING"), RequestEncoder.encode("REPLCONF", "GETACK", "*"));
 
     private final Folder folder;
     private final Signal news;
@@ -30,6 +34,7 @@ final class ReceivedLog implements AutoCloseable {
     @GuardedBy("this")
     private boolean torn;
     private volatile long end;
+    private volatile long changesEnd;
     /** Once this is set, the next copy may have files with the same names. */
     private volatile boolean closed;
 
@@ -38,6 +43,7 @@ final class ReceivedLog implements AutoCloseable {
         this.starts = new ConcurrentSkipListSet<>(starts);
         this.lastFile = lastFile;
         this.end = end;
+        changesEnd = end;
         this.news = news;
     }
 
@@ -83,12 +89,32 @@ final class ReceivedLog implements AutoCloseable {
             starts.add(end);
             full.close();
         }
+        int changes = lengthOfChanges(bytes);
+        if (changes > 0) {
+            changesEnd = end + changes;
+        }
         torn = true;
         while (bytes.hasRemaining()) {
             end += lastFile.write(bytes);
         }
         torn = false;
         news.raise();
+    }
+
+    /** The number of remaining bytes without the idle requests at their end. A request that arrives in parts counts as a change. */
+    private static int lengthOfChanges(ByteBuffer bytes) {
+        int length = bytes.remaining();
+        int former = -1;
+        while (length != former) {
+            former = length;
+            for (byte[] request : IDLE_REQUESTS) {
+                int before = length - request.length;
+                if (before >= 0 && bytes.slice(bytes.position() + before, request.length).equals(ByteBuffer.wrap(request))) {
+                    length = before;
+                }
+            }
+        }
+        return length;
     }
 
     private void requireOpen() throws IOException {
@@ -105,6 +131,11 @@ final class ReceivedLog implements AutoCloseable {
     /** The offset of the upstream up to which the log has arrived. From any thread. */
     long end() {
         return end;
+    }
+
+    /** The offset after which nothing has arrived that changes data. From any thread. */
+    long changesEnd() {
+        return changesEnd;
     }
 
     /** Whether the log after an offset is still here, or will arrive. From any thread. */

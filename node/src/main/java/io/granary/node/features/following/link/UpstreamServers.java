@@ -81,6 +81,14 @@ public final class UpstreamServers implements AutoCloseable {
         /** Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut. */
         public static final String FORMER_IDS = "site_former_replids";
 
+        /** Only a site of a pair with a write quorum has this field: the offset up to which the quorum has the log. */
+        public static final String CONFIRMED_OFFSET = "site_confirmed_offset";
+
+        /** Whether it acknowledges only writes that its successor will have. Release 0.3 says so only with the second field. */
+        boolean hasQuorum() {
+            return facts.containsKey(CONFIRMED_OFFSET) || facts.containsKey("write_quorum_replicas");
+        }
+
         /** Its replication ID. */
         String id() {
             return facts.getOrDefault("master_replid", "");

@@ -44,7 +44,7 @@ final class ActiveSiteQuestions implements UpstreamKind.Questions {
 
     @Override
     public Map<String, String> poll(Server server) throws IOException {
-        return UpstreamServers.facts(other.order(server, "INFO", "server", "persistence", "replication"));
+        return UpstreamServers.facts(other.order(server, "INFO", "server", "persistence", "replication", "following"));
     }
 
     /** Fails unless INFO comes from the site that this one follows. During a planned switch, that site has the next epoch already. */

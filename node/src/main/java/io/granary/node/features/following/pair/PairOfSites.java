@@ -1,5 +1,6 @@
 package io.granary.node.features.following.pair;
 
+import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
@@ -78,8 +79,19 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         if (site != null && state != null) {
             out.field("site_pair", site.pair().id()).field("site_state", state.text()).field("site_epoch", site.epoch())
                     .field("site_other", site.pair().other()).field(Primary.FORMER_IDS, services.history().ids().ancestors());
+            if (services.history().confirmed()) {
+                out.field(Primary.CONFIRMED_OFFSET, confirmedOffset());
+            }
             watch.otherState().ifPresent(other -> out.field("site_other_state", other));
         }
+    }
+
+    /** The offset up to which each successor of this primary will have the log; 0 if that is not known at the moment. */
+    private long confirmedOffset() {
+        DispatchServices dispatch = services.dispatch().get();
+        long offset = Math.min(services.history().offset(), dispatch.gate().safeOffset());
+        // the lease comes second: what a replica acknowledges after its end may be missing at the successor
+        return services.view().get().myself().isPrimary() && dispatch.lease().request() ? offset : 0;
     }
 
     /** Writes those of the runner of a standby. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LineageTest {
 
-    private final Lineage lineage = new Lineage();
+    private final Lineage lineage = new Lineage(false);
 
     /** A primary that has continued another history after an offset. */
     private static Primary primary(String id, String formerId, long offset) {
@@ -34,7 +34,7 @@ class LineageTest {
                 lineage.sample(TimeUnit.SECONDS.toNanos(second));
             }
         }
-        Lineage ofNextRunner = new Lineage();
+        Lineage ofNextRunner = new Lineage(false);
         ofNextRunner.inherit(new LinkState(1, "first", 1100, 0, List.of(), "", "", lineage.text()));
         for (Lineage each : List.of(lineage, ofNextRunner)) {
             assertThat(each.accepts(primary("second", "first", 1040))).isTrue();
