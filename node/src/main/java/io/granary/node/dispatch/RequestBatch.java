@@ -124,6 +124,8 @@ final class RequestBatch {
         count = 0;
         decodedTo = at;
         int home = keyspace.numbers().areDistributed(caller.database()) ? NOT_ONE_SLOT : keyspace.numbers().homeSlot(caller.database());
+        // A SELECT inside a transaction has ended the last batch, but takes effect only with EXEC.
+        boolean endsAtExec = caller.trusted() && caller.transaction().open();
         RequestDecoder.Result result = RequestDecoder.Result.COMPLETE;
         while (count < wanted && decodedTo < to) {
             if (count > 0 && getByte(in, decodedTo) != '*') {
@@ -136,7 +138,8 @@ final class RequestBatch {
                 decodedTo = decoder.consumed();
                 ends[count] = decodedTo;
                 locate(count++, home);
-                if (request.count() > ARGUMENTS_BEFORE_CUT || caller.trusted() && selects(request)) {
+                if (request.count() > ARGUMENTS_BEFORE_CUT
+                        || caller.trusted() && (selects(request) || endsAtExec && request.is(0, "EXEC"))) {
                     break;
                 }
             } else if (result == RequestDecoder.Result.EMPTY) {
