@@ -30,6 +30,9 @@ import java.util.stream.IntStream;
  *
  * <p>As in Redis 8.12, blessed keys may take more: if the policy finds no other keys, writes go on until the memory is a quarter above
  * {@code maxmemory}.
+ *
+ * <p>A standby evicts nothing, and the active site may fill the same limit to its last byte. So a standby may exceed the limit by as much,
+ * and by the memory of its markers.
  */
 public final class MemoryGuard implements AutoCloseable {
 
@@ -38,6 +41,9 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** The part of {@code maxmemory} by which blessed keys may exceed it. */
     private static final long BLESSED_DIVISOR = 4;
+
+    /** The memory that a standby needs for a marker in each slot, with the tables of the slots. */
+    private static final long MARKER_BYTES = 4 << 20;
 
     /** The part of {@code maxmemory} that {@link #hasRoomFor} leaves to the writes of clients. */
     private static final long SPARE_DIVISOR = 32;
@@ -166,7 +172,7 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** As {@link KeyRemover#refusal}, for data that the node adds by itself. Returns whether there is room. From any thread. */
     public boolean roomLeft() {
-        if (freeBytes() >= 0) {
+        if (freeBytes() >= 0 || toleratesCopy()) {
             return true;
         }
         ownTurn.lock();
@@ -175,6 +181,12 @@ public final class MemoryGuard implements AutoCloseable {
         } finally {
             ownTurn.unlock();
         }
+    }
+
+    /** Whether this node has the keys of another site, and exceeds the limit by no more than it may for them. */
+    private boolean toleratesCopy() {
+        return condition.paired() && keyspace.hasCopy()
+                && keyspace.usedMemory() - dataBytesMax() <= effectiveLimit() / BLESSED_DIVISOR + MARKER_BYTES;
     }
 
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
@@ -211,7 +223,7 @@ public final class MemoryGuard implements AutoCloseable {
             return;
         }
         long free = freeBytes();
-        boolean refuses = free < 0 && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
+        boolean refuses = free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
         if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
             String state = refuses ? "refuses writes, because its memory is full" : "will soon refuse writes, because its memory is nearly full";
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,

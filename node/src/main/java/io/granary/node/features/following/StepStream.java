@@ -256,8 +256,8 @@ final class StepStream implements AppliedStream, StreamReceiver {
 
     @Override
     public boolean takes() {
-        if (refusal == null && !commands.hasRoom()) {
-            end(new StepException(Errors.OUT_OF_MEMORY.text()));
+        if (refusal == null) {
+            steps.checkMemory();
         }
         return true;
     }

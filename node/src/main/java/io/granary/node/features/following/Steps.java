@@ -60,6 +60,9 @@ final class Steps {
     /** Whether the standalone servers belong to the target, too. */
     private final boolean standby;
 
+    /** Whether the memory was full at the last check. */
+    private boolean full;
+
     // the present step
     private int slot;
     private long copyNumber;
@@ -67,6 +70,8 @@ final class Steps {
     private long position;
     /** The database of the request that arrives next. A transaction selects it only when it runs. */
     private int arriving;
+    /** Whether the unit has a request that may need memory. */
+    private boolean grows;
     private @Nullable StepRefusal refusal;
     private boolean done;
 
@@ -81,6 +86,11 @@ final class Steps {
         this.first = first;
         this.standby = standby;
         commands.select(first);
+    }
+
+    /** Checks whether the next steps may add data. Steps that only delete need no room, and may make it. The caller holds no lock. */
+    void checkMemory() {
+        full = !commands.hasRoom();
     }
 
     /** SELECT, with the number of a database at the upstream. Those of standalone servers have the numbers of an RDB. */
@@ -188,6 +198,7 @@ final class Steps {
         previous = previousPosition;
         position = newPosition;
         arriving = commands.database();
+        grows = false;
     }
 
     /**
@@ -201,7 +212,7 @@ final class Steps {
         }
         requireHere(command, request);
         inSlot(() -> {
-            if (isNext()) {
+            if (isNext() && hasRoom()) {
                 apply(command, request);
                 conclude();
             }
@@ -214,7 +225,7 @@ final class Steps {
         int before = commands.database();
         inSlot(() -> {
             commands.select(before);
-            boolean next = isNext();
+            boolean next = isNext() && hasRoom();
             queue.<NodeCall>forEach(services.table(), new Request(), (command, request) -> {
                 if (refusal == null && (next || command.name().equals("SELECT"))) {
                     apply(command, request);
@@ -250,6 +261,7 @@ final class Steps {
         if (ofKeys != slot) {
             throw new StepException("ERR the keys of '" + command.fullName() + "' are not all in slot " + slot);
         }
+        grows |= command.is(CommandFlag.DENYOOM);
     }
 
     /** Whether the step comes next in its slot. If one before it is missing, this notes a refusal. */
@@ -261,6 +273,14 @@ final class Steps {
             refusal = new Gap(slot, marker.copyNumber() < copyNumber ? Gap.NOT_CLEARED : marker.position());
         }
         return refusal == null && marker.position() < position;
+    }
+
+    /** Whether the memory allows the step. Otherwise this notes a refusal. */
+    private boolean hasRoom() {
+        if (full && grows) {
+            refusal = new Failed(Errors.OUT_OF_MEMORY.text());
+        }
+        return refusal == null;
     }
 
     private void apply(Command<NodeCall> command, Request request) {
