@@ -219,8 +219,9 @@ final class LogSteps implements AutoCloseable {
         return database < databases || target.hasStandalone(database);
     }
 
+    /** A shard of a cluster has accepted the request, so its patterns name only keys of its slot, and an owner can repeat it. */
     private boolean exceedsSlots(Command<NodeCall> command) {
-        return target.distributes(database) && ManySlots.exceedsSlots(request, command);
+        return !target.isPart() && target.distributes(database) && ManySlots.exceedsSlots(request, command);
     }
 
     private long position() {

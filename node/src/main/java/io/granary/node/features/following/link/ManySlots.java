@@ -87,7 +87,7 @@ final class ManySlots implements AutoCloseable {
         return changesOtherDatabase(request, command) || SortPatterns.areIn(request, command);
     }
 
-    /** Whether a command may change a database that is not selected: MOVE and COPY ... DB, which a cluster refuses. */
+    /** Whether a command may change a database that is not selected: MOVE and COPY ... DB. */
     private static boolean changesOtherDatabase(Request request, Command<NodeCall> command) {
         if (command.name().equals("COPY")) {
             for (int i = 3; i < request.count(); i++) {
