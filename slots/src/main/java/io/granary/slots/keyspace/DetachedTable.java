@@ -102,20 +102,28 @@ public final class DetachedTable {
             long bucket = bucket(counted++);
             int taken = Bucket.taken(memory, bucket);
             touch(bucket);
+            int keys = 0;
             long bytes = 0;
             for (int bits = taken; bits != 0; bits &= bits - 1) {
                 long record = record(bucket, Integer.numberOfTrailingZeros(bits));
                 forget(record);
+                keys += counts(record) ? 1 : 0;
                 bytes += bytes(record);
             }
             if (taken != 0) {
-                kept(Integer.bitCount(taken), bytes);
+                kept(keys, bytes);
                 stats.freedLater(Integer.bitCount(taken));
             }
             return true;
         }
         countTables(1);
         return false;
+    }
+
+    /** Whether a record counts as a key for operators. The markers of a cluster that has followed another one do not. */
+    public boolean counts(long record) {
+        long header = RecordLayout.header(memory, record);
+        return !ReservedKeys.isOfFollowing(memory, RecordLayout.keyOffset(record, header), RecordLayout.keyLength(memory, record, header));
     }
 
     private void kept(int keys, long bytes) {
@@ -133,11 +141,13 @@ public final class DetachedTable {
         tablesCounted = sign > 0;
     }
 
-    /** The number of records that are left. */
+    /** The number of records that are left and {@linkplain #counts count}. */
     public long size() {
         long sum = 0;
         for (long i = next; i < allBuckets(); i++) {
-            sum += Integer.bitCount(Bucket.taken(memory, bucket(i)));
+            for (int bits = Bucket.taken(memory, bucket(i)); bits != 0; bits &= bits - 1) {
+                sum += counts(record(bucket(i), Integer.numberOfTrailingZeros(bits))) ? 1 : 0;
+            }
         }
         return sum;
     }
@@ -173,7 +183,7 @@ public final class DetachedTable {
     }
 
     private void freeCounted(long record) {
-        kept(-1, -bytes(record));
+        kept(counts(record) ? -1 : 0, -bytes(record));
         if (RecordLayout.isLarge(RecordLayout.header(memory, record))) {
             stats.leftToSnapshot(trees.add(head(record)));
         }

@@ -220,7 +220,7 @@ final class KeyReturn {
                 Request request = InternalRequests.of(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
                 bytes += request.size();
                 String refusal = commands.repeat(restore, request);
-                if (!count(refusal == null ? "" : refusal)) {
+                if (!count(table, record, refusal == null ? "" : refusal)) {
                     stop(String.valueOf(refusal));
                     return;
                 }
@@ -261,7 +261,7 @@ final class KeyReturn {
             List<String> refusals = moved.send(owner, keyspace.numbers().forClients(store.database()), requests);
             for (int i = 0; i < refusals.size(); i++) {
                 // the owner accepts expired keys, but does not store them
-                if (!isExpired(store, records.get(i)) && !count(refusals.get(i))) {
+                if (!isExpired(store, records.get(i)) && !count(table, records.get(i), refusals.get(i))) {
                     return owner.address() + ": " + refusals.get(i);
                 }
                 table.freeFirst();
@@ -282,10 +282,12 @@ final class KeyReturn {
     }
 
     /** Counts the reply to a RESTORE, which is an error or an empty text. Returns false if the key has to wait. */
-    private boolean count(String refusal) {
+    private boolean count(DetachedTable table, long record, String refusal) {
         boolean exists = refusal.startsWith("BUSYKEY");
-        restored += refusal.isEmpty() ? 1 : 0;
-        newer += exists ? 1 : 0;
+        if (table.counts(record)) {
+            restored += refusal.isEmpty() ? 1 : 0;
+            newer += exists ? 1 : 0;
+        }
         return refusal.isEmpty() || exists;
     }
 
