@@ -47,7 +47,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         NodeFeature undo = undo(base, storage, peers, copies, node);
         NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
                 peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), peers.agreement()::isCatchingUp,
-                base.clock(), base.log(), base.faults()), base.configuration());
+                base.condition()::isInactiveSite, base.clock(), base.log(), base.faults()), base.configuration());
         if (!base.clustered()) {
             return new Features(List.of(following, sources, indexes, undo, sentinel), sourcedKeys, null);
         }
@@ -69,7 +69,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), copies.appendOnlyFile()::makeDurable,
                 peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(),
-                node::services, peers.agreement().travelling()), copies.replicas(), base.surroundings().disk());
+                node::services, peers.agreement().travelling()), copies.replicas(), clients.registry(), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

@@ -163,7 +163,7 @@ public final class Node implements Server {
         return new MetricsRoutes(
                 observability.page()::text, observability.problems(), new Liveness(condition, loops),
                 new Readiness(condition, observability.problems(), peers::view, peers.formation()::isUnderWay, base.shutdown()),
-                standalone::isHere, base.faults());
+                standalone::isHere, condition, base.faults());
     }
 
     /** Connects the cluster with the parts that react when slots, owners or the primary change. */

@@ -122,7 +122,8 @@ final class Observability {
                         copies.replication()::streamErrors, services.replicaExpiries()::size,
                         clients.channels().of(server), clients.tracking(), base.faults(), scripts, storage.defrag()),
                 new ReplicationSection(
-                        copies.replication(), copies.replicas(), copies.failover(), configuration.number("repl-backlog-size"), server >= 0),
+                        copies.replication(), copies.replicas(), copies.failover(), base.condition(),
+                        configuration.number("repl-backlog-size"), server >= 0),
                 new CpuSection(),
                 SmallSections.modules(),
                 commands.calls(),

@@ -13,6 +13,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -420,9 +421,30 @@ public final class ClientSession extends ClientState {
 
     /** Answers the request that is still arriving with an error, and ends the session. All earlier requests are answered. */
     void refuseUnfinished(String error) {
+        endWith('-' + error + "\r\n");
+    }
+
+    /**
+     * Ends the connection if the session fulfils a condition, which is checked on its event loop. Each request that has run is answered first,
+     * and no other one runs. So the client may send its unanswered requests to another server. From any thread.
+     */
+    public void dismissIf(Predicate<ClientSession> condition) {
+        onLoop(() -> {
+            // a client that has closed its side ends by itself, after its last replies
+            if (!closing && !lastRequests.begun() && condition.test(this)) {
+                elsewhere = _ -> {
+                    sendMessages();
+                    endWith("");
+                };
+                depart();
+            }
+        });
+    }
+
+    private void endWith(String lastReply) {
         ChannelPipeline pipeline = context().pipeline();
         detach();
-        pipeline.addLast(new RefusedRequest(error));
+        pipeline.addLast(new Farewell(lastReply));
     }
 
     /** Whether the latest request with scripts was admitted as a write. */

@@ -163,7 +163,7 @@ public final class ConnectionCommands {
         ReplyWriter reply = call.reply();
         boolean clustered = call.keyspace().numbers().areDistributed(session.database());
         hello.answer(reply, session.id(), clustered ? "cluster" : "standalone", zone.isEmpty() ? 2 : 3);
-        field(reply, "role", replica.getAsBoolean() ? "replica" : "master");
+        field(reply, "role", replica.getAsBoolean() || call.primarySite() != null ? "replica" : "master");
         reply.bulk("modules");
         BuiltInModule.list(reply);
         if (!zone.isEmpty()) {

@@ -8,9 +8,10 @@ import io.granary.slots.keyspace.Keyspace;
  *
  * @param target the standalone server inside the cluster that has the copy; -1 for the databases of the cluster;
  *     {@link Keyspace#ALL_SERVERS} for a site that is not active, whose functions, users and settings are a copy, too
+ * @param host where that server runs
  * @param refusal the error for clients that write there
  */
-public record FollowedServer(int target, CommandException refusal) {
+public record FollowedServer(int target, String host, CommandException refusal) {
 
     /** @param server as {@link NodeCondition#refusalOfWrites} gets it */
     boolean covers(int server) {

@@ -277,6 +277,17 @@ public final class NodeCondition {
         return source != null && source.covers(NO_KEYS) ? source.refusal() : null;
     }
 
+    /** The host of the other site while this site of a pair is not active; else null. */
+    public @Nullable String otherSite() {
+        FollowedServer source = followed;
+        return source != null && source.covers(NO_KEYS) ? source.host() : null;
+    }
+
+    /** Whether the cluster is a site of a pair that is not active. Clients that look for a server must not choose it. */
+    public boolean isInactiveSite() {
+        return otherSite() != null;
+    }
+
     /** Whether the cluster is a site of a pair. */
     public boolean paired() {
         return paired;

@@ -114,6 +114,11 @@ public class NodeCall extends SlotCall {
         return condition.paired();
     }
 
+    /** As {@link NodeCondition#otherSite}, but only for the client of a standalone server, which looks like a replica of that site. */
+    public @Nullable String primarySite() {
+        return caller().standalone() ? condition.otherSite() : null;
+    }
+
     /** Whether the client may be a source of this slot that a replica has replaced. */
     public boolean isFenced() {
         return !caller().trusted() && caller() instanceof ClientSession client

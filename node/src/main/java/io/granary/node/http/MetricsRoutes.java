@@ -1,5 +1,6 @@
 package io.granary.node.http;
 
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.fault.Faults;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
@@ -21,16 +22,19 @@ public final class MetricsRoutes {
     private final Liveness liveness;
     private final Readiness readiness;
     private final IntPredicate servesStandalone;
+    private final NodeCondition condition;
     private final Faults faults;
 
     /** @param servesStandalone whether this node serves a standalone server inside the cluster */
     public MetricsRoutes(
-            Supplier<String> page, Problems problems, Liveness liveness, Readiness readiness, IntPredicate servesStandalone, Faults faults) {
+            Supplier<String> page, Problems problems, Liveness liveness, Readiness readiness, IntPredicate servesStandalone,
+            NodeCondition condition, Faults faults) {
         this.page = page;
         this.problems = problems;
         this.liveness = liveness;
         this.readiness = readiness;
         this.servesStandalone = servesStandalone;
+        this.condition = condition;
         this.faults = faults;
     }
 
@@ -66,6 +70,9 @@ public final class MetricsRoutes {
     }
 
     private Answer standalone(int server) {
+        if (condition.isInactiveSite()) {
+            return Answer.verdict("this site is not active");
+        }
         return Answer.verdict(servesStandalone.test(server) ? "" : "another node serves the standalone server");
     }
 }

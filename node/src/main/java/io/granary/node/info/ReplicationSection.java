@@ -1,5 +1,6 @@
 package io.granary.node.info;
 
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.info.InfoWriter.Part;
@@ -22,15 +23,18 @@ public final class ReplicationSection implements InfoSection {
     private final Replication replication;
     private final Replicas replicas;
     private final PlannedFailover failover;
+    private final NodeCondition condition;
     private final LongSetting backlogBytes;
     private final boolean standalone;
 
     /** @param standalone whether clients of a standalone port read the section. They must not take the replicas for theirs */
     public ReplicationSection(
-            Replication replication, Replicas replicas, PlannedFailover failover, LongSetting backlogBytes, boolean standalone) {
+            Replication replication, Replicas replicas, PlannedFailover failover, NodeCondition condition, LongSetting backlogBytes,
+            boolean standalone) {
         this.replication = replication;
         this.replicas = replicas;
         this.failover = failover;
+        this.condition = condition;
         this.backlogBytes = backlogBytes;
         this.standalone = standalone;
     }
@@ -42,12 +46,16 @@ public final class ReplicationSection implements InfoSection {
 
     @Override
     public void write(InfoWriter out) {
-        out.field("role", replication.isReplica() ? "slave" : "master");
+        String site = standalone ? condition.otherSite() : null;
+        out.field("role", replication.isReplica() || site != null ? "slave" : "master");
         ReplicaFigures figures = ReplicaFigures.of(replication);
         if (figures != null) {
             ofReplica(out, figures);
             out.field("repl_parallel_usec", replication.parallelFigures().micros())
                     .field("repl_assisted_commands", replication.parallelFigures().assistedCommands());
+        } else if (site != null) {
+            // as in the reply to ROLE
+            out.field("master_host", site).field("master_port", 0);
         }
         out.field("connected_slaves", standalone ? 0 : replicas.links().size());
         if (replicas.goodMatters()) {

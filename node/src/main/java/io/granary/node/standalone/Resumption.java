@@ -39,6 +39,10 @@ final class Resumption extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf read = (ByteBuf) message;
+        if (session.closing()) {
+            read.release();
+            return;
+        }
         ByteBuf all = requests == null ? context.alloc().directBuffer(read.readableBytes()) : requests;
         // the event loop may read the next bytes into the same buffer
         all.writeBytes(read);

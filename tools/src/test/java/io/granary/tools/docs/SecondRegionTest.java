@@ -164,9 +164,9 @@ final class SecondRegionTest {
         await().atMost(TIMEOUT).ignoreExceptions().until(() -> !counts().isEmpty());
     }
 
-    /** The client has been refused. Each increment that it was told of is at the other site, once. */
+    /** The client has lost its connection, or was refused just before. Each increment that it was told of is at the other site, once. */
     private void requireCountIn(Region region) throws IOException, InterruptedException {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(folder.resolve("counts")).content().contains("READONLY"));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(folder.resolve("counts")).content().containsAnyOf("Error", "READONLY"));
         kill("client");
         List<Long> counts = counts();
         assertThat(counts).isEqualTo(LongStream.rangeClosed(1, counts.size()).boxed().toList());

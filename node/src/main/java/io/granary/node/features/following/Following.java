@@ -247,7 +247,7 @@ public final class Following implements AutoCloseable {
         int target = plan == null || site != null ? Keyspace.ALL_SERVERS : plan.standaloneServer();
         keyspace.lockAll();
         try {
-            condition.followed(refusal == null ? null : new FollowedServer(target, refusal));
+            condition.followed(refusal == null || plan == null ? null : new FollowedServer(target, plan.host(), refusal));
             if (refusal == null) {
                 keyspace.noCopy();
             } else {

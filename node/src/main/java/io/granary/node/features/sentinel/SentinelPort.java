@@ -72,10 +72,11 @@ public final class SentinelPort implements NodeFeature {
     /**
      * @param view null without cluster mode
      * @param outdated whether the users may have changed while this node was away
+     * @param inactiveSite whether the cluster is a site of a pair that is not active
      */
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeConnector nodes, Endpoints endpoints, ClientRegistry registry, NodeTls tls,
-            BooleanSupplier outdated, Clock clock, NodeLog log, Faults faults) {}
+            BooleanSupplier outdated, BooleanSupplier inactiveSite, Clock clock, NodeLog log, Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
@@ -199,9 +200,9 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private void accept(SocketChannel client, boolean secured, Users users) {
-        // A node that starts has an old view and old passwords, and a node outside of a cluster knows no server. Lettuce and Predis
-        // believe the first Sentinel that answers, and ask the next one only if the connection ends.
-        if (!serving || node.outdated().getAsBoolean() || catchUp().servers().isEmpty() || secured && node.tls().certificates() == null
+        // A node that starts has an old view and old passwords, and a node outside of a cluster or at a standby has no server to
+        // offer. Lettuce and Predis believe the first Sentinel that answers, and ask the next one only if the connection ends.
+        if (!serving || node.outdated().getAsBoolean() || !offersServer(catchUp()) || secured && node.tls().certificates() == null
                 || !node.registry().opened(0)) {
             client.close();
             return;
@@ -234,12 +235,16 @@ public final class SentinelPort implements NodeFeature {
     private Outlook catchUp() {
         Outlook now = directory.outlook(view());
         List<Announcements.Change> changes = announcements.next(now);
-        if (now.servers().isEmpty()) {
+        if (!offersServer(now)) {
             List.copyOf(sessions).forEach(SentinelSession::close);
         } else if (!changes.isEmpty()) {
             List.copyOf(sessions).forEach(session -> session.publish(changes));
         }
         return now;
+    }
+
+    private boolean offersServer(Outlook now) {
+        return !now.servers().isEmpty() && !node.inactiveSite().getAsBoolean();
     }
 
     private ClusterView view() {

@@ -282,12 +282,13 @@ public final class ReplicaCommands {
         ReplyWriter reply = call.reply();
         ReplicationState state = replication.state();
         if (state.isReplica()) {
-            reply.array(5);
-            reply.bulk("slave");
-            reply.bulk(state.host());
-            reply.integer(state.port());
-            reply.bulk(state.phase().word());
-            reply.integer(state.connected() ? replication.offset() : -1);
+            roleOfReplica(reply, state.host(), state.port(), state.phase().word(), state.connected() ? replication.offset() : -1);
+            return;
+        }
+        String site = call.primarySite();
+        if (site != null) {
+            // this node knows only the port of that cluster, where a client would find other keys
+            roleOfReplica(reply, site, 0, "connect", -1);
             return;
         }
         // no replica serves the clients of a standalone port
@@ -303,6 +304,15 @@ public final class ReplicaCommands {
             reply.bulk(Integer.toString(link.port()));
             reply.bulk(Long.toString(link.ackedOffset()));
         }
+    }
+
+    private static void roleOfReplica(ReplyWriter reply, String host, int port, String phase, long offset) {
+        reply.array(5);
+        reply.bulk("slave");
+        reply.bulk(host);
+        reply.integer(port);
+        reply.bulk(phase);
+        reply.integer(offset);
     }
 
     private void await(NodeCall call) {

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.feature;
 
+import io.granary.node.client.ClientRegistry;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.features.following.FollowCommands;
@@ -35,7 +36,8 @@ public final class FollowingFeature implements NodeFeature {
     private final FollowCommands commands;
     private final FollowingSection section;
 
-    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, Replicas replicas, Disk disk) {
+    public FollowingFeature(
+            boolean clustered, FollowedCommand followed, LinkServices services, Replicas replicas, ClientRegistry registry, Disk disk) {
         this.clustered = clustered;
         this.services = services;
         awaited = replicas.awaited();
@@ -46,7 +48,7 @@ public final class FollowingFeature implements NodeFeature {
         ActiveSite activeSite = new ActiveSite(services);
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"),
                 plan -> plan.isOfPair() ? activeSite : oldServers);
-        pair = new PairOfSites(services, plans, runner, activeSite, replicas);
+        pair = new PairOfSites(services, plans, runner, activeSite, replicas, registry);
         section = new FollowingSection(following, runner, oldServers, pair);
         Body<NodeCall> reports = new LinkReports(runner, oldServers, pair, services)::run;
         commands = new FollowCommands(clustered, following, plans, followed, call -> {

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.pair;
 
+import io.granary.node.client.ClientRegistry;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Following;
@@ -34,9 +35,11 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     private final PairProblems problems;
     private final SiteSwitch siteSwitch;
     private final PairEnd end;
+    private final OldSiteClients clients;
     private final Map<String, Body<NodeCall>> subcommands = new HashMap<>();
 
-    public PairOfSites(LinkServices services, PlanChanges plans, Runner runner, ActiveSite active, Replicas replicas) {
+    public PairOfSites(
+            LinkServices services, PlanChanges plans, Runner runner, ActiveSite active, Replicas replicas, ClientRegistry registry) {
         this.services = services;
         this.runner = runner;
         following = services.following();
@@ -48,6 +51,7 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         problems = new PairProblems(services, runner, watch, this::stall);
         siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
         end = new PairEnd(services, replicas);
+        clients = new OldSiteClients(following, registry);
         subcommands.putAll(new PairCommands(services, plans, watch, problems::copyState).subcommands());
         subcommands.put("SHARED", document::export);
         subcommands.put("LOST", new LostSite(services, plans, runner, watch, completeness)::lost);
@@ -58,6 +62,7 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     /** The node has begun to serve. */
     public void start() {
         following.onChange(end::planned);
+        following.onChange(_ -> clients.changed());
         following.onChange(_ -> watch.changed());
     }
 

@@ -10,27 +10,30 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers a request that is still arriving with an error, and ends the connection. Most clients read only when they have sent the whole
- * request. If the connection closed at once, they would see a reset instead of the error. So this handler drops the rest of the request.
+ * Ends the connection of a client that may still be sending. Most clients read only when they have sent their requests. If the connection
+ * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still arrives.
  */
-final class RefusedRequest extends ChannelInboundHandlerAdapter {
+final class Farewell extends ChannelInboundHandlerAdapter {
 
     /** How long the client may take to send the rest. */
     private static final int TIMEOUT_SECONDS = 10;
 
-    private final String error;
+    private final String lastReply;
 
-    RefusedRequest(String error) {
-        this.error = error;
+    /** @param lastReply in the format of the protocol; empty for none */
+    Farewell(String lastReply) {
+        this.lastReply = lastReply;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), '-' + error + "\r\n")).addListener(_ -> {
+        context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), lastReply)).addListener(_ -> {
             if (context.channel() instanceof DuplexChannel socket) {
-                socket.shutdownOutput();
+                // not in the listener itself, which runs while the connection still walks through what it has written
+                context.executor().execute(socket::shutdownOutput);
             }
         });
+        context.channel().config().setAutoRead(true);
         context.executor().schedule(() -> context.close(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
