@@ -128,7 +128,9 @@ public enum ProblemCode {
     STANDBY_HELD("To keep the keys, run granary take-over --lost at the standby. To give them up, run "
             + "granary following --copy-again there"),
     STANDBY_BEHIND("Correct what the cause names; then it continues by itself"),
-    STANDBY_COPYING("Wait for the copy");
+    STANDBY_COPYING("Wait for the copy"),
+    /** Its facts are {@code state}, that of this site, and {@code lacks}: directives with commas between them. */
+    STANDBY_DIFFERS("Give each node of the standby these settings before a take-over");
 
     private final String advice;
 

@@ -83,7 +83,8 @@ final class Advice {
                     ? "Bring back the node that may have taken over, or run " + survey.command("take-over", "")
                     : "It continues by itself when the cause has ended. To give up the move, run " + survey.command("following", "--stop");
             case SITE_UNCONFIRMED, SITE_CLOSED, SITE_SWITCHING, OTHER_SITE_SILENT, OTHER_SITE_UNPAIRED, STANDBY_MISSING, STANDBY_HELD,
-                    STANDBY_BEHIND, STANDBY_COPYING -> starting(survey.owners()).orElse(new SiteAdvice(survey, problem).text());
+                    STANDBY_BEHIND, STANDBY_COPYING, STANDBY_DIFFERS ->
+                    starting(survey.owners()).orElse(new SiteAdvice(survey, problem).text());
             case null, default -> problem.advice();
         };
     }

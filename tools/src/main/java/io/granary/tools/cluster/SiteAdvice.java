@@ -1,8 +1,10 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.config.Promise;
 import io.granary.node.problem.ProblemCode;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes after its condition: only the
@@ -38,6 +40,7 @@ final class SiteAdvice {
             case STANDBY_HELD -> "To keep these keys, run " + atStandby("take-over", "--lost") + "; to give them up, run "
                     + atStandby("following", "--copy-again");
             case STANDBY_COPYING -> "Wait for the copy; " + survey.command("following", "") + " shows how far it is";
+            case STANDBY_DIFFERS -> problem.advice() + forPromise();
             case null, default -> problem.advice();
         };
     }
@@ -46,6 +49,12 @@ final class SiteAdvice {
     private Optional<String> cause() {
         return survey.complaints().filter(each -> each.problem().isOneOf(OF_OTHER_SITE)).findFirst()
                 .map(root -> survey.sentence(root) + ". " + new SiteAdvice(survey, root.problem()).text());
+    }
+
+    private String forPromise() {
+        String lacks = problem.facts().getOrDefault("lacks", "");
+        return Stream.of(Promise.ZONES, Promise.ON).map(Promise::word).filter(word -> lacks.contains(Promise.DIRECTIVE + " " + word))
+                .findFirst().map(word -> "; for the promise, run " + atStandby("promise", word)).orElse("");
     }
 
     private String withoutOtherSite() {

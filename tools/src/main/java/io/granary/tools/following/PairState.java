@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * A pair as one of its sites sees it: a part of the reply to CLUSTER FOLLOW STATUS.
@@ -46,6 +49,20 @@ public record PairState(
     /** Whether the other site is a standby that keeps keys which this site has lost. */
     public boolean isOtherHeld() {
         return document.path("otherHeld").asBoolean();
+    }
+
+    /** The settings that applications have at the active site, and would miss at the other one. Nodes of 0.3.0 tell none. */
+    public List<String> standbyLacks() {
+        List<String> lacks = new ArrayList<>();
+        document.path("standbyLacks").forEach(lack -> lacks.add(lack.asText()));
+        return lacks;
+    }
+
+    /** A sentence about {@link #standbyLacks}; empty if nothing lacks. */
+    public Optional<String> difference() {
+        List<String> lacks = standbyLacks();
+        return lacks.isEmpty() ? Optional.empty() : Optional.of((isActive() || isUnconfirmed() ? other : "This site") + " lacks "
+                + String.join(", ", lacks) + ", which applications have at the active site.");
     }
 
     /** {@code 14:03:07 UTC}, with the date if that was long ago. The sites are in different time zones. */

@@ -36,6 +36,7 @@ final class LostTakeOver {
             JsonNode found = follower.checkLoss(options.patientAccess());
             requireAllowed(pair, found, incomplete);
             screen.warn(loss(pair, found));
+            pair.difference().ifPresent(screen::warn);
             int served = found.path("otherSiteSlots").asInt();
             screen.warn(served > 0 ? pair.other() + " answers, and accepts writes for " + served + " slots. The take-over closes it."
                     : "If " + pair.other() + " is only cut off, it accepts writes until it hears of the take-over. Stop its clients if you can.");
@@ -84,6 +85,7 @@ final class LostTakeOver {
         facts.put("epoch", result.path("epoch").asLong());
         facts.put("completeUpTo", result.path("completeUpTo").asLong());
         facts.put("incompleteSlots", slots(result));
+        facts.put("standbyLacks", pair.standbyLacks());
         screen.print(facts);
         long completeMs = result.path("completeUpTo").asLong();
         screen.say(screen.good("This site has taken over from " + pair.other()) + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))

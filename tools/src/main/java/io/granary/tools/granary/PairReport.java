@@ -45,6 +45,7 @@ final class PairReport {
             screen.say("This site has restarted. It refuses writes until " + pair.other() + " confirms that it has not taken over");
             problems.add("if you know that it has not: " + options.suggestion("following", node, "--open"));
         }
+        pair.difference().ifPresent(screen::warn);
         problems.forEach(problem -> screen.warn("granary: " + problem));
         return problems.isEmpty();
     }

@@ -79,6 +79,7 @@ final class PlannedSwitch {
         facts.put("epoch", before.epoch() + 1);
         result.properties().forEach(fact -> facts.put(fact.getKey(), fact.getValue()));
         facts.put("oldSiteFollows", followed);
+        facts.put("standbyLacks", before.standbyLacks());
         screen.print(facts);
         screen.say(screen.good("This site has taken over from " + before.other()) + (result.isMissingNode() ? ""
                 : String.format(Locale.ROOT, ": writes paused for %.2f s", result.path("waitedMs").asLong() / 1000.0)));

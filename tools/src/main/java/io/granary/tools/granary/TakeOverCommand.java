@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
                     + "and disconnects its clients, and the cluster accepts writes. No write is lost. If a step fails, the nodes undo the "
                     + "others, also if this command was ended meanwhile.",
             "At a standby, the two sites swap their roles: the old site becomes the standby, without a new copy. Writes are refused for "
-                    + "a moment, and none is lost. Once the old site is closed, the nodes complete the switch after any failure."})
+                    + "a moment, and none is lost. Once the old site is closed, the nodes complete the switch after any failure. "
+                    + "The command first names the settings of the active site that the standby lacks, and then asks at a terminal."})
 final class TakeOverCommand implements Callable<Integer> {
 
     private static final int LAG_MS_MAX = 1000;
@@ -73,6 +74,9 @@ final class TakeOverCommand implements Callable<Integer> {
             if (state.isCopying()) {
                 throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source()
                         + "; granary following shows how far it is");
+            }
+            if (pair != null) {
+                options.consent().requireAtTerminal(options.screen(), pair.difference().stream().toList());
             }
             // the limits of memory groups apply to the copied keys only from now on
             limits.check(survey, options).requireNoExcess();

@@ -48,10 +48,10 @@ final class PairCommands {
     private final Pairing pairing;
     private final SiteWatch watch;
     private final Answers answers;
-    private final Supplier<String> copyState;
+    private final Supplier<String> linesOfRunner;
 
-    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, Supplier<String> copyState) {
-        this.copyState = copyState;
+    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, Supplier<String> linesOfRunner) {
+        this.linesOfRunner = linesOfRunner;
         this.services = services;
         this.plans = plans;
         this.watch = watch;
@@ -102,7 +102,7 @@ final class PairCommands {
             } else if (!id.isEmpty()) {
                 awaitPair(id);
             }
-            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + copyState.get());
+            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + linesOfRunner.get());
         });
     }
 

@@ -32,6 +32,7 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
     private final Runner runner;
     private final SiteWatch watch;
     private final FollowedDocument document;
+    private final Differences differences;
     private final PairProblems problems;
     private final SiteSwitch siteSwitch;
     private final PairEnd end;
@@ -48,11 +49,12 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
         watch = new SiteWatch(services, completeness::upToMs);
         watch.onRound(completeness::heard);
         watch.onRound(document::heard);
-        problems = new PairProblems(services, runner, watch, this::stall);
+        differences = new Differences(services, watch);
+        problems = new PairProblems(services, runner, watch, differences, this::stall);
         siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
         end = new PairEnd(services, replicas);
         clients = new OldSiteClients(following, registry);
-        subcommands.putAll(new PairCommands(services, plans, watch, problems::copyState).subcommands());
+        subcommands.putAll(new PairCommands(services, plans, watch, () -> problems.copyState() + differences.line()).subcommands());
         subcommands.put("SHARED", document::export);
         subcommands.put("LOST", new LostSite(services, plans, runner, watch, completeness)::lost);
         subcommands.put("MARKERS", new OwnerMarkers(services)::answer);
@@ -107,7 +109,8 @@ public final class PairOfSites implements ProblemSource, AutoCloseable {
 
     /** The pair for CLUSTER FOLLOW STATUS; null without one. */
     public @Nullable Json json() {
-        return watch.json();
+        Json json = watch.json();
+        return json == null ? null : json.putTexts("standbyLacks", differences.lacks());
     }
 
     @Override

@@ -31,14 +31,18 @@ final class PairProblems implements ProblemSource {
     private final Following following;
     private final Runner runner;
     private final SiteWatch watch;
+    private final Differences differences;
     private final Clock clock;
     private final Function<List<LinkStatus>, @Nullable String> stalls;
 
     /** @param stalls why the runner with some links does not keep up, or null */
-    PairProblems(LinkServices services, Runner runner, SiteWatch watch, Function<List<LinkStatus>, @Nullable String> stalls) {
+    PairProblems(
+            LinkServices services, Runner runner, SiteWatch watch, Differences differences,
+            Function<List<LinkStatus>, @Nullable String> stalls) {
         this.stalls = stalls;
         this.runner = runner;
         this.watch = watch;
+        this.differences = differences;
         following = services.following();
         clock = services.clock();
     }
@@ -55,6 +59,20 @@ final class PairProblems implements ProblemSource {
         Problem problem = ofOtherSite(site, state);
         if (problem != null) {
             (watch.silentMs() > SILENT_MS_MAX ? ofPair : ofPair.ifLasting()).add(problem);
+        }
+        if (state == SiteState.ACTIVE || state == SiteState.STANDBY) {
+            reportLacks(site, state, report.ifLasting());
+        }
+    }
+
+    /** The effect is none, because an operator may want a cheaper standby. */
+    private void reportLacks(Site site, SiteState state, ProblemReport report) {
+        String lacks = String.join(", ", differences.lacks());
+        if (!lacks.isEmpty()) {
+            String standby = site.isActive() ? "the standby, " + site.pair().other() + "," : "this standby";
+            report.add(problem(site, ProblemCode.STANDBY_DIFFERS, Effect.NONE,
+                    "finds that " + standby + " lacks " + lacks + ", which applications have at the active site")
+                    .fact("state", state.text()).fact("lacks", lacks));
         }
     }
 

@@ -33,10 +33,12 @@ import org.jspecify.annotations.Nullable;
  * @param slots those that it surely owns: none unless it is a primary that holds its lease
  * @param keepsUp whether it is the runner of a standby whose copy is complete and current
  * @param held whether it is the runner of a standby that keeps keys which the active site has lost
+ * @param offer null for a node of 0.3.0
+ * @param lacks what the standby lacks, if it is the runner of the active site
  */
 record SiteReport(
         Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes, String version, String id,
-        long offset, SlotSet slots, boolean keepsUp, boolean held) {
+        long offset, SlotSet slots, boolean keepsUp, boolean held, @Nullable Offer offer, List<String> lacks) {
 
     /** The state of a node whose cluster belongs to no pair. */
     static final String NONE = "none";
@@ -44,6 +46,11 @@ record SiteReport(
     static final String KEEPS_UP = "\nkeeps-up:1";
     /** The same for {@link #held}. */
     static final String HELD = "\nheld:1";
+
+    /** A further line of the answer for {@link #lacks}; empty if nothing lacks. */
+    static String lacksLine(List<String> lacks) {
+        return lacks.isEmpty() ? "" : "\nlacks:" + String.join(",", lacks);
+    }
 
     /** Connects to a node of the other site, and logs in. */
     static NodeConnection open(Server server, Pair pair, LinkServices services) throws IOException {
@@ -75,6 +82,7 @@ record SiteReport(
                 "loss:" + (loss == null ? "" : loss.text()),
                 "nodes:" + Server.text(nodes),
                 "version:" + services.travelling().version(),
+                "offer:" + Offer.of(services.configuration()).text(),
                 "id:" + services.history().ids().id(),
                 "offset:" + services.history().offset(),
                 "slots:" + slots);
@@ -83,13 +91,16 @@ record SiteReport(
     static SiteReport parse(Server server, String text) throws IOException {
         Map<String, String> facts = UpstreamServers.facts(text);
         String slots = facts.getOrDefault("slots", "");
+        String offer = facts.get("offer");
+        String lacks = facts.get("lacks");
         try {
             return new SiteReport(
                     server, facts.getOrDefault("node", ""), facts.getOrDefault("pair", ""), Long.parseLong(facts.getOrDefault("epoch", "")),
                     facts.getOrDefault("state", NONE),
                     Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")), facts.getOrDefault("version", ""),
                     facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
-                    slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"));
+                    slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"),
+                    offer == null ? null : Offer.parse(offer), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
         } catch (IllegalArgumentException _) {
             throw new IOException("the answer to CLUSTER FOLLOW SITE cannot be read");
         }
