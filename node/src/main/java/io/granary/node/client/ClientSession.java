@@ -425,8 +425,8 @@ public final class ClientSession extends ClientState {
     }
 
     /**
-     * Ends the connection if the session fulfils a condition, which is checked on its event loop. Each request that has run is answered first,
-     * and no other one runs. So the client may send its unanswered requests to another server. From any thread.
+     * Ends the connection if the session fulfils a condition, which is checked on its event loop. Each request that has run is answered
+     * first, and no other one runs. So the client may send its unanswered requests to another server. From any thread.
      */
     public void dismissIf(Predicate<ClientSession> condition) {
         onLoop(() -> {

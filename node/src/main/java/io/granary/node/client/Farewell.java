@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Ends the connection of a client that may still be sending. Most clients read only when they have sent their requests. If the connection
- * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still arrives.
+ * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still
+ * arrives.
  */
 final class Farewell extends ChannelInboundHandlerAdapter {
 

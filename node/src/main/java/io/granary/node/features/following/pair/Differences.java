@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What applications have at the active site, and would miss at the standby. Each runner compares its own {@link Offer} with those of all nodes
- * of the other site. So only the active site sees the other nodes of the standby, and its runner tells what they lack. The last answers count
- * while the other site is silent, because a take-over after a disaster needs them.
+ * What applications have at the active site, and would miss at the standby. Each runner compares its own {@link Offer} with those of all
+ * nodes of the other site. So only the active site sees the other nodes of the standby, and its runner tells what they lack. The last
+ * answers count while the other site is silent, because a take-over after a disaster needs them.
  */
 final class Differences {
 

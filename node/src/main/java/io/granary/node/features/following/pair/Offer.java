@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /**
  * The settings of a node on which applications rely, and which a standby does not get from the active site.
  *
- * @param settings by the names of their directives. A setting that is turned off is left out, so a later version that compares a further one
- *     needs a further line in the {@link SiteReport}
+ * @param settings by the names of their directives. A setting that is turned off is left out, so a later version that compares a further
+ *     one needs a further line in the {@link SiteReport}
  */
 record Offer(Map<String, String> settings) {
 

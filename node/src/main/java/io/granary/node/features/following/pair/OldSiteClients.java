@@ -9,8 +9,9 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Group;
 
 /**
- * Ends the connections of applications when the other site takes over, so that they look up their server again. Otherwise a writer would get
- * READONLY for good, and a subscriber or a blocked worker would hear nothing. A client that connects later stays, because a standby serves reads.
+ * Ends the connections of applications when the other site takes over, so that they look up their server again. Otherwise a writer would
+ * get READONLY for good, and a subscriber or a blocked worker would hear nothing. A client that connects later stays, because a standby
+ * serves reads.
  */
 final class OldSiteClients {
 
@@ -33,7 +34,9 @@ final class OldSiteClients {
         hadEpoch = site != null && site.isActive();
     }
 
-    /** The port of the cluster also serves the nodes of both sites, the CLI and the monitoring. The switch itself needs their connections. */
+    /**
+     * The port of the cluster also serves the nodes of both sites, the CLI and the monitoring. The switch itself needs their connections.
+     */
     private static boolean isApplication(ClientSession session) {
         if (session.follower() != null || session.ofPrimary()) {
             return false;
