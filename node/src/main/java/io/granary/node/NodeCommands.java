@@ -148,7 +148,8 @@ final class NodeCommands {
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
         ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), base.condition(), peers.cluster()::view);
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten, base.log()).table());
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten,
+                clients.scripting().functions()::requireLoadable, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());
     }

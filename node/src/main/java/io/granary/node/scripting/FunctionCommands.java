@@ -25,6 +25,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
@@ -200,6 +201,7 @@ public final class FunctionCommands {
         LuaString text = LuaString.of(call.request().toBytes(code));
         boolean known = mayHave(call, FunctionLibrary.name(text), text);
         FunctionLibrary library = functions.load(text, current, code > 2 || known, !call.caller().trusted());
+        requireLoadable(call, library);
         current.put(library);
         changes.changed(call, List.of(library.name()));
         call.changedMany(1);
@@ -207,6 +209,14 @@ public final class FunctionCommands {
             call.rewrite(4).arg("FUNCTION").arg("LOAD").arg("REPLACE").arg(call.request(), code);
         }
         call.reply().bulk(library.name());
+    }
+
+    /** Refuses a library that another node would get and could not load. */
+    private void requireLoadable(NodeCall call, FunctionLibrary library) {
+        if (library.level() != FeatureLevel.BASE) {
+            changes.require(call, library.level());
+            call.require(library.level());
+        }
     }
 
     /** Whether this node may already have the library that a request adds. */
@@ -249,6 +259,7 @@ public final class FunctionCommands {
             throw Errors.err("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
         FunctionLibraries restored = functions.loadAll(codes(call.request()));
+        restored.all().forEach(library -> requireLoadable(call, library));
         Set<String> names = names(restored);
         if (policy.equals("FLUSH")) {
             names.addAll(names(functions.current()));

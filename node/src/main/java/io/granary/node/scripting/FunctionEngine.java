@@ -14,6 +14,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -71,11 +72,24 @@ final class FunctionEngine {
         table.set("register_function", new JavaFunction(this::register));
         redis.addLog(table);
         RedisTable.addVersion(table);
-        ProtectedGlobals.protect(table);
+        LuaTable fieldsOfValkey = new LuaTable();
+        RedisTable.addValkeyVersion(fieldsOfValkey);
+        ProtectedGlobals.protect(table, name -> readOfValkey(fieldsOfValkey, name));
         LuaTable all = new LuaTable();
-        RedisTable.publish(all, table);
-        ProtectedGlobals.protect(all);
+        all.set("redis", table);
+        LuaTable globalsOfValkey = new LuaTable();
+        RedisTable.publish(globalsOfValkey, table);
+        ProtectedGlobals.protect(all, name -> readOfValkey(globalsOfValkey, name));
         return all;
+    }
+
+    /** Versions before 0.4.0 lack the names of Valkey, so they cannot load a library that reads one while it is loaded. */
+    private @Nullable Object readOfValkey(LuaTable names, Object name) {
+        Object value = names.get(name);
+        if (value != null && registration != null) {
+            registration.needs(FeatureLevel.RELEASE_7);
+        }
+        return value;
     }
 
     private void switchTo(LuaTable found) {

@@ -6,6 +6,7 @@ import io.granary.lua.LuaString;
 import io.granary.lua.interpreter.Chunk;
 import io.granary.node.config.ConfigLine;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param code the code as the client has sent it, with the first line
  * @param functions the functions that the code has registered, by name
+ * @param level the level that a node needs to load the code
  * @param callbacks the Lua functions of each runner that has called one. They lie here, so that their memory is freed with the library
  */
 record FunctionLibrary(
-        String name, LuaString code, Map<String, Function> functions, ScriptReach reach,
+        String name, LuaString code, Map<String, Function> functions, ScriptReach reach, FeatureLevel level,
         Map<FunctionRunner, Map<String, LuaFunction>> callbacks) {
 
     private static final String CHUNK_NAME = "@user_function";

@@ -8,6 +8,7 @@ import io.granary.lua.NumberText;
 import io.granary.node.scripting.FunctionLibrary.Function;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +24,16 @@ final class FunctionRegistration {
     private final Map<String, Function> functions = new LinkedHashMap<>();
     private final Map<String, LuaFunction> callbacks = new LinkedHashMap<>();
     private final ScriptReach reach = new ScriptReach();
+    private FeatureLevel level = FeatureLevel.BASE;
+
+    /** The level that a node needs to load the library. */
+    FeatureLevel level() {
+        return level;
+    }
+
+    void needs(FeatureLevel needed) {
+        level = needed;
+    }
 
     ScriptReach reach() {
         return reach;

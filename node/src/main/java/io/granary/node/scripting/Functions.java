@@ -7,6 +7,7 @@ import io.granary.node.snapshot.FunctionStore;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapLimit;
 import java.io.IOException;
@@ -77,7 +78,7 @@ public final class Functions implements FunctionStore {
         HeapRoom.requireWithin(HeapLimit.LIBRARY, code.length());
         requireRoom(beside.bytes() + code.length());
         FunctionRegistration registered = newEngine().load(code, limited);
-        return new FunctionLibrary(name, code, registered.functions(), registered.reach(), new ConcurrentHashMap<>());
+        return new FunctionLibrary(name, code, registered.functions(), registered.reach(), registered.level(), new ConcurrentHashMap<>());
     }
 
     /** Loads a set of libraries from their codes. */
@@ -98,6 +99,16 @@ public final class Functions implements FunctionStore {
     public byte @Nullable [] code(String name) {
         FunctionLibrary library = current.find(name);
         return library == null ? null : library.code().bytes();
+    }
+
+    /** Refuses a replica that cannot load one of the libraries. The code of the error tells it to try again later. */
+    public void requireLoadable(FeatureLevel ofReplica) {
+        for (FunctionLibrary library : current.all()) {
+            if (!ofReplica.includes(library.level())) {
+                throw new CommandException("NOMASTERLINK This master has functions that need feature level " + library.level().number()
+                        + ", such as the library '" + library.name() + "'. Upgrade the replica");
+            }
+        }
     }
 
     // -- saved and loaded with the data

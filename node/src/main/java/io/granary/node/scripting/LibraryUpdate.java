@@ -7,6 +7,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.scripting.FunctionLibraries.LoadedFunction;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Keyspace;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -133,6 +134,10 @@ public final class LibraryUpdate {
         for (FunctionLibrary library : loaded.all()) {
             FunctionLibrary present = functions.current().find(library.name());
             if (present == null || !present.code().equals(library.code())) {
+                if (library.level() != FeatureLevel.BASE) {
+                    // the cluster already has the library, so a replica that cannot load it is disconnected
+                    log.require(library.level(), true);
+                }
                 library.functions().keySet().forEach(function -> makeRoom(function, library.name(), changed));
                 functions.current().put(library);
                 changed.add(library.name());

@@ -93,6 +93,7 @@ final class RedisTable {
         table.set("REPL_REPLICA", 2.0);
         table.set("REPL_ALL", 3.0);
         addVersion(table);
+        addValkeyVersion(table);
         return table;
     }
 
@@ -114,6 +115,9 @@ final class RedisTable {
     static void addVersion(LuaTable table) {
         table.set("REDIS_VERSION", LuaString.of(Version.REDIS));
         table.set("REDIS_VERSION_NUM", versionNumber(Version.REDIS));
+    }
+
+    static void addValkeyVersion(LuaTable table) {
         table.set("SERVER_NAME", LuaString.of("valkey"));
         table.set("VALKEY_VERSION", LuaString.of(VALKEY_VERSION));
         table.set("VALKEY_VERSION_NUM", versionNumber(VALKEY_VERSION));

@@ -82,10 +82,10 @@ public final class Agreement implements AutoCloseable {
         this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
                 || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), names, log);
         settings = new SharedSettings(sharing, configuration, this.users, names, condition::awaitsData, log);
-        libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
+        older = new OlderMembers(sharing.file().isUpgraded(), cluster::viewIfPresent, cluster::olderMembers);
+        libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica, older);
         scripting.onChange(libraries);
         keys = new ClusterKeys(sharing, users, configuration);
-        older = new OlderMembers(sharing.file().isUpgraded(), cluster::viewIfPresent, cluster::olderMembers);
         nodes = new SharedNodes(sharing, cluster, connector, keys, older, clock, log, this::wake, faults.threads());
         following = new SharedFollowing(sharing, nodes);
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));

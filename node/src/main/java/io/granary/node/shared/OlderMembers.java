@@ -46,6 +46,12 @@ final class OlderMembers {
         return older.get().getOrDefault(node, false);
     }
 
+    /** Whether a present member has said that it has a version before 0.4.0. */
+    boolean isAnyOlder() {
+        ClusterView now = view.get();
+        return now != null && now.nodes().stream().anyMatch(node -> isOlder(node.id()));
+    }
+
     synchronized boolean allowOldProof() {
         check();
         return !over && counted.stream().anyMatch(this::isOlder);

@@ -106,6 +106,11 @@ final class ReplicaCapabilities {
         }
     }
 
+    /** Whether the replica is a Valkey server from version 8 on. Earlier ones do not tell their version. */
+    boolean isValkey() {
+        return movesSlots && !hidesImports;
+    }
+
     /** Whether the replica is a Valkey server from version 9 on. Granary nodes tell such a version, too. */
     boolean isValkey9() {
         return ofValkey9 && !hidesImports;

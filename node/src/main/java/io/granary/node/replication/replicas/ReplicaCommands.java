@@ -30,6 +30,7 @@ import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** PSYNC, SYNC and REPLCONF, which replicas send. ROLE and WAIT, with which clients ask about replicas. */
@@ -44,18 +45,25 @@ public final class ReplicaCommands {
     private final PeerProtection protection;
     private final OlderReplicas older;
     private final ForgottenReplicas forgotten;
+    private final Consumer<FeatureLevel> librariesCheck;
     private final NodeLog log;
     /** The attribute of a connection that stores what its client has told with REPLCONF. */
     private final AttributeKey<ReplicaCapabilities> key = AttributeKey.valueOf(ReplicaCommands.class, "terms");
 
+    /**
+     * Creates the commands.
+     *
+     * @param librariesCheck refuses a replica with this level if it cannot load the functions of this node
+     */
     public ReplicaCommands(
             Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, ForgottenReplicas forgotten,
-            NodeLog log) {
+            Consumer<FeatureLevel> librariesCheck, NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
         this.older = older;
         this.forgotten = forgotten;
+        this.librariesCheck = librariesCheck;
         this.log = log;
     }
 
@@ -101,6 +109,10 @@ public final class ReplicaCommands {
         boolean backup = terms.snapshotOnly() || terms.backup();
         FeatureLevel level = backup ? FeatureLevel.LATEST : terms.level();
         replicas.levels().requireKnown(level);
+        // only the names of Valkey make a library need a level
+        if (!terms.isValkey()) {
+            librariesCheck.accept(level);
+        }
         replicas.databases().requireEnough(backup ? Integer.MAX_VALUE : terms.databases());
         if (!level.includes(FeatureLevel.RELEASE_3) && usesStandaloneServers(call)) {
             throw new CommandException("NOMASTERLINK This master has keys or clients of the standalone server, which need feature"

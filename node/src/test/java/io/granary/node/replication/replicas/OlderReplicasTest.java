@@ -31,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class OlderReplicasTest {
 
     private static final String[] NEW_COMMAND = {"XADD", "stream", "IDMP", "producer", "1", "*", "field", "value"};
+    private static final String LIBRARY_FOR_VALKEY = "#!lua name=mill\nserver.register_function('grind', function() return 1 end)";
 
     @Test
     void newCommandsAreRefusedWhileItIsConnected() {
@@ -81,6 +82,70 @@ class OlderReplicasTest {
             assertThat(((TestNode) server).log()).contains("they do not know the value of 'stream' in database 0");
             client.ask("DEL", "stream");
             online(server).close();
+        }
+    }
+
+    private static TestReplica ofRelease6(LiveServer server) {
+        TestReplica replica = TestReplica.to(server.port()).introduced();
+        replica.ask("REPLCONF", "version", "9.1.0");
+        replica.ask("REPLCONF", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_6.number());
+        return replica;
+    }
+
+    @Test
+    void librariesThatItCannotLoadAreRefusedWhileItIsConnected() {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect()) {
+            client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY);
+            String payload = client.ask("FUNCTION", "DUMP").text();
+            client.ask("FUNCTION", "FLUSH");
+            try (TestReplica replica = ofRelease6(server)) {
+                replica.ask("PSYNC", "?", "-1");
+                replica.snapshot();
+                String withVersion =
+                        "#!lua name=mill\nlocal v = redis.VALKEY_VERSION redis.register_function('v', function() return v end)";
+                String refusal = "ERR This command needs feature level 19";
+                assertThat(client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY).text()).startsWith(refusal);
+                assertThat(client.ask("FUNCTION", "LOAD", withVersion).text()).startsWith(refusal);
+                assertThat(client.ask("FUNCTION", "RESTORE", payload).text()).startsWith(refusal);
+                assertThat(client.ask("FUNCTION", "RESTORE", payload, "FLUSH").text()).startsWith(refusal);
+                assertThat(client.ask("FUNCTION", "LIST").items()).isEmpty();
+
+                // this code reads the name only when its function runs
+                String portable = "#!lua name=mill\nredis.register_function('grind', function() return rawget(_G, 'server') end)";
+                assertThat(client.ask("FUNCTION", "LOAD", portable).text()).isEqualTo("mill");
+            }
+        }
+    }
+
+    @Test
+    void itIsRefusedAsLongAsThereIsALibraryThatItCannotLoad() {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect()) {
+            client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY);
+            try (TestReplica older = ofRelease6(server); TestReplica valkey = TestReplica.to(server.port()).introduced()) {
+                assertThat(older.ask("PSYNC", "?", "-1")).isEqualTo("-NOMASTERLINK This master has functions that need feature level 19, "
+                        + "such as the library 'mill'. Upgrade the replica");
+                valkey.ask("REPLCONF", "version", "8.1.0");
+                assertThat(valkey.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
+                client.ask("FUNCTION", "DELETE", "mill");
+                assertThat(older.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
+            }
+        }
+    }
+
+    /** The library belongs to the cluster by now, so the replica's primary cannot refuse it. */
+    @Simulated
+    void itIsDisconnectedBeforeASharedLibraryArrivesThatItCannotLoad() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-shared", "functions");
+                Connection first = Connection.to(cluster.node(0).port()); Connection second = Connection.to(cluster.node(1).port());
+                TestReplica replica = TestReplica.to(cluster.node(1).port()).introduced()) {
+            assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
+            replica.snapshot();
+            replica.say("REPLCONF", "ACK", "0");
+
+            assertThat(first.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY).text()).isEqualTo("mill");
+
+            await().until(() -> second.cli("FUNCTION", "LIST").contains("grind"));
+            assertThat(replica.rest()).doesNotContain("grind");
         }
     }
 
