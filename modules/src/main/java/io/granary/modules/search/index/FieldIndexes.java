@@ -64,7 +64,7 @@ final class FieldIndexes {
                         }
                     }
                     case TEXT -> fields.put(field.name(), new TextFieldIndex(source, texts.indexOf(field), words, languageField));
-                    case GEOSHAPE -> fields.put(field.name(), new ShapeIndex(source, memory));
+                    case GEOSHAPE -> fields.put(field.name(), new ShapeIndex(source, field.flat(), memory));
                 }
                 if (field.is(Flag.INDEXMISSING)) {
                     missing.put(field.name(), memory.allocate(Postings.BYTES));

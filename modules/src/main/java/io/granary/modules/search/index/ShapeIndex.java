@@ -12,6 +12,7 @@ import io.granary.modules.search.storage.Sweep;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class ShapeIndex implements FieldIndex<Shape> {
 
     private final Source source;
+    private final boolean flat;
     private final IndexMemory memory;
     private final MemorySegment segment;
     private final DocumentColumn shapes;
 
-    ShapeIndex(Source source, IndexMemory memory) {
+    ShapeIndex(Source source, boolean flat, IndexMemory memory) {
         this.source = source;
+        this.flat = flat;
         this.memory = memory;
         segment = memory.segment();
         shapes = new DocumentColumn(memory, Long.BYTES);
@@ -115,9 +118,10 @@ final class ShapeIndex implements FieldIndex<Shape> {
     /** The documents of a set whose shape has a relation to another one. */
     DocumentSet find(Relation relation, Shape other, DocumentSet within) {
         DocumentSet found = new DocumentSet(0);
+        Predicate<Shape> matches = relation.to(other, flat);
         for (int document = within.next(0); document != DocumentSet.END; document = within.next(document + 1)) {
             Shape shape = shape(document);
-            if (shape != null && relation.holds(shape, other)) {
+            if (shape != null && matches.test(shape)) {
                 found.add(document);
             }
         }

@@ -1,5 +1,7 @@
 package io.granary.modules.search.shape;
 
+import java.util.function.Predicate;
+
 /** How the shape of a document has to lie to that of a query. */
 public enum Relation {
     WITHIN,
@@ -7,8 +9,32 @@ public enum Relation {
     INTERSECTS,
     DISJOINT;
 
-    /** Whether a document's shape has this relation to that of the query. */
-    public boolean holds(Shape document, Shape query) {
+    /**
+     * Returns the test of whether a document's shape has this relation to that of a query.
+     *
+     * @param flat whether the coordinates are on a plane. Otherwise they are on the globe, if both shapes have a meaning there
+     */
+    public Predicate<Shape> to(Shape query, boolean flat) {
+        SphericalShape wanted = flat ? null : SphericalShape.of(query);
+        if (wanted == null) {
+            return document -> holds(document, query);
+        }
+        Shape wantedOnMap = wanted.onOwnMap();
+        return document -> {
+            SphericalShape found = SphericalShape.of(document);
+            if (found == null) {
+                return holds(document, query);
+            }
+            Shape foundOnMap = this == CONTAINS ? found.onOwnMap() : wanted.onMap(found);
+            Shape other = this == CONTAINS ? found.onMap(wanted) : wantedOnMap;
+            if (foundOnMap == null || other == null) {
+                return this == DISJOINT;
+            }
+            return holds(foundOnMap, other);
+        };
+    }
+
+    private boolean holds(Shape document, Shape query) {
         return switch (this) {
             case WITHIN -> document.isWithin(query);
             case CONTAINS -> query.isWithin(document);

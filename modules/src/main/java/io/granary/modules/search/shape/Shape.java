@@ -85,7 +85,12 @@ public record Shape(List<double[]> rings) {
     }
 
     private static boolean isOn(double x, double y, double x1, double y1, double x2, double y2) {
-        return side(x1, y1, x2, y2, x, y) == 0 && x >= Math.min(x1, x2) && x <= Math.max(x1, x2) && y >= Math.min(y1, y2) && y <= Math.max(y1, y2);
+        return side(x1, y1, x2, y2, x, y) == 0 && isBetween(x, x1, x2) && isBetween(y, y1, y2);
+    }
+
+    private static boolean isBetween(double value, double one, double other) {
+        double margin = TOLERANCE * Math.abs(value);
+        return value >= Math.min(one, other) - margin && value <= Math.max(one, other) + margin;
     }
 
     /** On which side of a line a point lies: -1, 0 or 1. */
