@@ -67,6 +67,7 @@ public final class SearchCommand {
         this.index = index;
         this.options = options;
         this.slots = slots;
+        options.takeDefaultScorer(call.settings().search());
     }
 
     private static void search(SlotCall call) {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The options of FT.SEARCH. */
@@ -58,6 +59,7 @@ final class SearchOptions {
     boolean inOrder;
     @Nullable String language;
     Scorer scorer = Scorer.BM25STD;
+    private boolean hasScorer;
     @Nullable SortBy sortBy;
     private boolean hasLimit;
     int offset;
@@ -103,6 +105,16 @@ final class SearchOptions {
 
     int dialect(SearchSettings settings) {
         return dialect != NOT_GIVEN ? dialect : Math.max(settings.dialect(), expands ? DIALECT_OF_ARRAYS : 1);
+    }
+
+    /** Gives a request without SCORER the scorer of the settings. Returns whether the scorer has changed. */
+    boolean takeDefaultScorer(SearchSettings settings) {
+        Scorer before = scorer;
+        if (!hasScorer) {
+            scorer = Objects.requireNonNull(Scorer.of(settings.scorer()));
+            hasScorer = true;
+        }
+        return scorer != before;
     }
 
     boolean wantsArrays(SearchSettings settings) {
@@ -253,6 +265,7 @@ final class SearchOptions {
                 throw new CommandException("No such scorer " + name);
             }
             scorer = found;
+            hasScorer = true;
         } else if (words.take("EXPANDER")) {
             expander = words.take("EXPANDER", "an argument").toUpperCase(Locale.ROOT);
         } else if (words.take("PAYLOAD")) {

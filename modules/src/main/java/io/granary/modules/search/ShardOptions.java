@@ -75,6 +75,9 @@ public final class ShardOptions {
         if (options.dialect(settings) != options.dialect(settings.ofShard())) {
             added.addAll(List.of("DIALECT", Integer.toString(options.dialect(settings))));
         }
+        if (options.takeDefaultScorer(settings)) {
+            added.addAll(List.of("SCORER", settings.scorer()));
+        }
         // shards have no partial results, so their timeout is always an error
         if (options.timeoutMs == SearchOptions.NOT_GIVEN && settings.failsOnTimeout()) {
             added.addAll(List.of("TIMEOUT", Integer.toString(settings.timeoutMs())));

@@ -247,7 +247,7 @@ class QueryOptionsTest {
     void settingsLimitPatternsAndRows() {
         given("FT.CREATE i SCHEMA t TEXT g TAG", "HSET a t pan g pan", "HSET b t pot g pot", "HSET c t pin g pin");
         finds("p*", "");
-        server.settings(CallSettings.DEFAULT.with(new SearchSettings(2, 0, false, 1, 2, 2, 1)));
+        server.settings(CallSettings.DEFAULT.with(new SearchSettings(2, 0, false, 1, 2, 2, 1, "BM25STD")));
         finds("p*", "a b");
         finds("@g:{p*}", "a b");
         replies("FT.SEARCH i * NOCONTENT LIMIT 1 2", "[3 b]");
@@ -258,7 +258,7 @@ class QueryOptionsTest {
 
     @Test
     void theTimeoutOfTheSettingsFailsASearchThatHasNoneOfItsOwn() {
-        server.settings(CallSettings.DEFAULT.with(new SearchSettings(1, 50, true, 2, 1, 1, 1)));
+        server.settings(CallSettings.DEFAULT.with(new SearchSettings(1, 50, true, 2, 1, 1, 1, "BM25STD")));
         given("GET a");
         Deadline ofSettings = Deadline.of(server.call(), new SearchOptions());
         Deadline own = Deadline.of(server.call(), SearchOptions.parse(new Words(List.of("TIMEOUT", "0"))));
@@ -279,7 +279,7 @@ class QueryOptionsTest {
     void withoutPartialResultsAMissingFieldIsAnErrorInAnyRow() {
         given("FT.CREATE i SCHEMA n NUMERIC SORTABLE", "HSET a n 1", "HSET b m 1");
         replies("FT.AGGREGATE i * FILTER @n>0", "[1 [n 1]]");
-        server.settings(CallSettings.DEFAULT.with(new SearchSettings(1, 0, true, 2, 9, 9, 9)));
+        server.settings(CallSettings.DEFAULT.with(new SearchSettings(1, 0, true, 2, 9, 9, 9, "BM25STD")));
         assertThat(ask("FT.AGGREGATE i * FILTER @n>0")).startsWith("Could not find the value");
         assertThat(ask("FT.AGGREGATE i * FILTER @m>")).startsWith("Syntax error");
     }

@@ -6,7 +6,7 @@ public final class ChoiceSetting extends Setting {
         super(directive);
     }
 
-    /** The word in lower case, as the table of directives spells it; several words are separated by a space. */
+    /** The word as the table of directives spells it; several words are separated by a space. */
     public String value() {
         return raw();
     }

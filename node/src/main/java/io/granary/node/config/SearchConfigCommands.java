@@ -23,7 +23,7 @@ public final class SearchConfigCommands {
             "DEFAULT_DIALECT", SearchDirectives.DIALECT, "TIMEOUT", SearchDirectives.TIMEOUT, "ON_TIMEOUT", SearchDirectives.ON_TIMEOUT,
             "MINPREFIX", SearchDirectives.PREFIX, "MAXEXPANSIONS", SearchDirectives.EXPANSIONS,
             "MAXPREFIXEXPANSIONS", SearchDirectives.EXPANSIONS, "MAXSEARCHRESULTS", SearchDirectives.SEARCH_ROWS,
-            "MAXAGGREGATERESULTS", SearchDirectives.AGGREGATE_ROWS);
+            "MAXAGGREGATERESULTS", SearchDirectives.AGGREGATE_ROWS, "DEFAULT_SCORER", SearchDirectives.SCORER);
 
     /** Version 0.3.0 accepted these values from any caller, without an effect. */
     private static final Map<String, String> DEFAULTS_OF_REDIS = Map.of(

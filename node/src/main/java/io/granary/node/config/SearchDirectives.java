@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 /** The directives about searches, and their present values. They have the names of Redis 8. */
 public final class SearchDirectives {
     static final String DIALECT = "search-default-dialect";
+    static final String SCORER = "search-default-scorer";
     static final String TIMEOUT = "search-timeout";
     static final String ON_TIMEOUT = "search-on-timeout";
     static final String PREFIX = "search-min-prefix";
@@ -20,6 +21,8 @@ public final class SearchDirectives {
 
     static final List<Directive> TABLE = List.of(
             number(DIALECT, 1, 4, DEFAULT.dialect(), "The dialect of a query without `DIALECT`.").effective(),
+            choice(SCORER, DEFAULT.scorer(), "The scorer of a query without `SCORER`.", "BM25STD", "BM25STD.TANH", "BM25STD.NORM", "BM25",
+                    "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE", "HAMMING").effective(),
             number(TIMEOUT, 0, Long.MAX_VALUE, DEFAULT.timeoutMs(), "Milliseconds for a search without `TIMEOUT`; 0 for no limit.")
                     .effective(),
             choice(ON_TIMEOUT, "return", "Whether a search returns rows or an error when its time is over.", "return", "fail",
@@ -40,6 +43,7 @@ public final class SearchDirectives {
 
     public void onChange(ChangeListener action) {
         configuration.choice(ON_TIMEOUT).onChange(action);
+        configuration.choice(SCORER).onChange(action);
         Stream.of(DIALECT, TIMEOUT, PREFIX, EXPANSIONS, SEARCH_ROWS, AGGREGATE_ROWS)
                 .forEach(name -> configuration.number(name).onChange(action));
     }
@@ -47,7 +51,7 @@ public final class SearchDirectives {
     public SearchSettings current() {
         return new SearchSettings(
                 value(DIALECT), value(TIMEOUT), configuration.choice(ON_TIMEOUT).is("fail"), value(PREFIX), value(EXPANSIONS),
-                value(SEARCH_ROWS), value(AGGREGATE_ROWS));
+                value(SEARCH_ROWS), value(AGGREGATE_ROWS), configuration.choice(SCORER).value());
     }
 
     private int value(String name) {

@@ -502,4 +502,20 @@ class ClusterSearchTest {
         }
         await().untilAsserted(() -> same("FT.CONFIG", "GET", "*"));
     }
+
+    @Test
+    void theDefaultScorerOfTheNodeThatIsAskedAppliesToAllShards() {
+        String[] search = {"FT.SEARCH", "books", "old @price:[20 40]", "WITHSCORES", "NOCONTENT", "SORTBY", "price"};
+        String usual = reference.ask(search).toString();
+        try {
+            for (String scorer : List.of("TFIDF", "BM25STD.NORM")) {
+                both("CONFIG", "SET", "search-default-scorer", scorer);
+                assertThat(reference.ask(search).toString()).isNotEqualTo(usual);
+                both(search);
+                both("FT.AGGREGATE", "books", "old", "ADDSCORES", "SORTBY", "4", "@__score", "DESC", "@price", "ASC");
+            }
+        } finally {
+            both("CONFIG", "SET", "search-default-scorer", "BM25STD");
+        }
+    }
 }
