@@ -87,10 +87,10 @@ public final class ProfileCommand {
     /** Changes the header of the map after the mark, so that one more entry can follow. */
     private static void addEntry(ReplyWriter reply, long mark) {
         ReplyBuffer buffer = reply.buffer();
-        try (NativeBytes entries = new NativeBytes()) {
-            buffer.cut(mark, all -> entries.append(all, HEADER_BYTES, all.byteSize() - HEADER_BYTES));
+        try (NativeBytes map = new NativeBytes()) {
+            buffer.cut(mark, piece -> map.append(piece, 0, piece.byteSize()));
             reply.map(ENTRIES + 1);
-            reply.raw(entries.segment(), entries.length());
+            reply.raw(map.segment().asSlice(HEADER_BYTES), map.length() - HEADER_BYTES);
         }
     }
 
