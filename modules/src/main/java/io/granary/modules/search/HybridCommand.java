@@ -60,8 +60,9 @@ public final class HybridCommand {
         begun.complete(call);
         try (HybridSearches searches = begun) {
             HybridOptions options = searches.options();
+            List<String> unfinished = searches.unfinished();
             Matches merged = HybridMerge.of(options, searches.index().definition(), searches.byText(), searches.byVector());
-            ReplyForm form = new HybridReply(merged.documents().count(), searches.begunMs());
+            ReplyForm form = new HybridReply(merged.documents().count(), searches.begunMs(), unfinished);
             Aggregation aggregation = new Aggregation(
                     options.steps(), documents(call, searches, merged, options.query.form(call.settings().search())), form,
                     call.keyspace().heapShare(), call.random());

@@ -2,6 +2,7 @@ package io.granary.modules.search;
 
 import io.granary.modules.search.rows.ReplyForm;
 import io.granary.resp.ReplyWriter;
+import java.util.List;
 
 /**
  * The reply of FT.HYBRID, in both versions of the protocol: {@code {total_results: n, results: [{name: value, ..}, ..], warnings: [],
@@ -9,8 +10,9 @@ import io.granary.resp.ReplyWriter;
  *
  * @param total   the number of documents that the two searches have found
  * @param begunMs when the command began
+ * @param unfinished the clauses whose searches the timeout has ended
  */
-record HybridReply(long total, long begunMs) implements ReplyForm {
+record HybridReply(long total, long begunMs, List<String> unfinished) implements ReplyForm {
 
     private static final int ENTRIES = 4;
 
@@ -40,7 +42,9 @@ record HybridReply(long total, long begunMs) implements ReplyForm {
     @Override
     public void end(ReplyWriter reply, long count, boolean timedOut, long nowMs) {
         reply.status("warnings");
-        ReplyForm.warnings(reply, timedOut);
+        List<String> late = timedOut && unfinished.isEmpty() ? List.of("POST PROCESSING") : unfinished;
+        reply.array(late.size());
+        late.forEach(part -> reply.status("Timeout limit was reached (" + part + ")"));
         reply.status("execution_time");
         // the clock has whole milliseconds, and no search takes no time
         reply.dbl((double) Math.max(1, nowMs - begunMs));

@@ -124,6 +124,10 @@ final class HybridSearches implements Progress {
             return next == DocumentSet.END;
         }
 
+        boolean isDone() {
+            return found != null && next == DocumentSet.END;
+        }
+
         /** The best documents, or the best ones so far if the time is over. */
         List<Ranked> take() {
             if (found == null) {
@@ -157,6 +161,11 @@ final class HybridSearches implements Progress {
             close();
             throw failure;
         }
+    }
+
+    /** The clauses whose searches the timeout has ended. Call this before the results are taken. */
+    List<String> unfinished() {
+        return vectors.isDone() ? List.of() : words.isDone() ? List.of("VSIM") : List.of("SEARCH", "VSIM");
     }
 
     Index index() {

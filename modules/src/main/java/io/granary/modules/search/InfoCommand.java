@@ -61,7 +61,7 @@ public final class InfoCommand {
         name("index_name");
         SearchText.reply(reply, definition.name());
         name("index_options");
-        texts(Stream.of(Option.values()).filter(each -> each != Option.SKIPINITIALSCAN && definition.options().contains(each))
+        texts(Stream.of(Option.values()).filter(each -> each.isShown() && definition.options().contains(each))
                 .map(Enum::name).toList());
         name("index_definition");
         definition();

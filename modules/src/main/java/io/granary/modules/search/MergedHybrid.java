@@ -88,7 +88,8 @@ public final class MergedHybrid {
         Matches merged = HybridMerge.of(
                 options, definition, best(found.stream().map(Found::text).toList(), options.fusion.window()),
                 best(found.stream().map(Found::vector).toList(), Math.min(nearest, options.fusion.window())));
-        return start.of(options.steps(), documents(found, merged, needed), new HybridReply(merged.documents().count(), begunMs));
+        HybridReply reply = new HybridReply(merged.documents().count(), begunMs, List.of());
+        return start.of(options.steps(), documents(found, merged, needed), reply);
     }
 
     /** The first documents in an order. A document without a value is not among them. */

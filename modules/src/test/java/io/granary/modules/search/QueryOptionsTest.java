@@ -13,6 +13,7 @@ import io.granary.slots.command.SearchSettings;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -266,6 +267,76 @@ class QueryOptionsTest {
         given("GET a");
         assertThat(own.isOver(server.call(), PartialAggregation.NOTHING_KEPT)).isFalse();
         assertThatThrownBy(() -> ofSettings.isOver(server.call(), PartialAggregation.NOTHING_KEPT)).hasMessage("Timeout limit was reached");
+    }
+
+    @Test
+    void aHybridSearchNamesThePartsThatItsTimeoutHasEnded() {
+        given("FT.CREATE i SCHEMA t TEXT v VECTOR FLAT" + VECTOR);
+        IntStream.range(0, 17_000).forEach(i -> server.prepare("HSET " + i + " t pan v aaaa"));
+        String search = "FT.HYBRID i SEARCH pan VSIM @v $v PARAMS 2 v aaab";
+        assertThat(ask(search + " TIMEOUT 5")).contains("warnings []");
+        server.pausesTake(6);
+        assertThat(ask(search + " TIMEOUT 5")).contains("warnings [Timeout limit was reached (SEARCH) Timeout limit was reached (VSIM)]");
+    }
+
+    @Test
+    void aProfileInResp3HasAllRowsOfALongReply() {
+        given("FT.CREATE i SCHEMA n NUMERIC");
+        IntStream.range(0, 300).forEach(i -> server.prepare("HSET " + i + " n " + i + " filler " + "x".repeat(1000)));
+        server.resp3(true);
+        String rows = CliText.of(send("FT.SEARCH i * LIMIT 0 300"));
+        String profile = CliText.of(send("FT.PROFILE i SEARCH QUERY * LIMIT 0 300"));
+        assertThat(profile.startsWith(rows)).as("the profile begins with the reply of the search").isTrue();
+        assertThat(profile.substring(rows.length())).contains("Iterators profile");
+    }
+
+    @Test
+    void aSpaceMayFollowTheSignOfANumber() {
+        given("FT.CREATE i SCHEMA n NUMERIC", "HSET a n -7", "HSET b n -2", "HSET c n 4");
+        finds("'@n:[- 3 + inf]'", "b c");
+        assertThat(ask("FT.SEARCH i '@n:[- - 3 5]'")).startsWith("Syntax error");
+    }
+
+    @Test
+    void aSortableTagWithCaseSensitiveKeepsItsCapitals() {
+        given("FT.CREATE i SCHEMA unit TAG CASESENSITIVE SORTABLE", "HSET a unit mW", "HSET b unit MW");
+        replies("FT.AGGREGATE i * GROUPBY 1 @unit SORTBY 1 @unit", "[2 [unit MW] [unit mW]]");
+    }
+
+    @Test
+    void anOrderWithoutKeysKeepsAllRows() {
+        given("FT.CREATE i SCHEMA n NUMERIC");
+        IntStream.range(0, 12).forEach(i -> given("HSET " + i + " n " + i));
+        replies("FT.AGGREGATE i * SORTBY 0", "[12" + " []".repeat(12) + "]");
+        replies("FT.AGGREGATE i * SORTBY 0 MAX 2", "[12 [] []]");
+    }
+
+    @Test
+    void inDialect1AttributesEndTheWordsOfAField() {
+        given("FT.CREATE i SCHEMA name TEXT note TEXT", "HSET a name pan note iron", "HSET b name 'iron pan'");
+        replies("FT.SEARCH i '@name:pan iron' NOCONTENT", "[1 b]");
+        replies("FT.SEARCH i '@name:pan=>{$weight:2} iron' LIMIT 0 0", "[2]");
+    }
+
+    @Test
+    void anIndexWithAsyncIsMadeAsAnyOtherIfTheReplicasKnowTheOption() {
+        given("HSET a t pan", "FT.CREATE i ASYNC SCHEMA t TEXT");
+        finds("pan", "a");
+        server.replicaLevel(FeatureLevel.RELEASE_6);
+        assertThat(ask("FT.CREATE j ASYNC SCHEMA t TEXT")).contains("lacks the feature level");
+        given("FT.CREATE k PREFIX 1 async SCHEMA async TEXT");
+    }
+
+    @Test
+    void anIndexSaysWhichJsonValueItCannotTake() {
+        given("FT.CREATE i ON JSON SCHEMA $.t TEXT $.n NUMERIC");
+        Map.of("{\"t\":{}}", "Object type can represent only GEOMETRY fields",
+                "{\"t\":4}", "Numeric type can represent only NUMERIC field",
+                "{\"n\":true}", "Boolean type can be represent only TAG field",
+                "{\"n\":[4,\"5\"]}", "NUMERIC fields can only contain numeric or nulls").forEach((document, error) -> {
+                    given("JSON.SET a $ " + document);
+                    assertThat(ask("FT.INFO i")).as(document).contains(error);
+                });
     }
 
     @Test

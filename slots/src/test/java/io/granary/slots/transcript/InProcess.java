@@ -73,6 +73,7 @@ public final class InProcess implements Conversation {
     private FeatureLevel replicaLevel = FeatureLevel.LATEST;
     private boolean preparing;
     private int pauses;
+    private long pauseMs;
     private int streamDatabase;
     private final FrameDecoder stream = new FrameDecoder();
 
@@ -191,6 +192,10 @@ public final class InProcess implements Conversation {
         @Override
         public void pause(Progress progress) {
             pauses++;
+            if (pauseMs > 0) {
+                advance(pauseMs);
+                begin(request, database, 0, nowMs);
+            }
         }
 
         @Override
@@ -206,6 +211,11 @@ public final class InProcess implements Conversation {
     /** How often the commands so far have offered to let other clients work. */
     public int pauses() {
         return pauses;
+    }
+
+    /** Lets time pass whenever a command offers to let other clients work. Only without cluster mode. */
+    public void pausesTake(long ms) {
+        pauseMs = ms;
     }
 
     /** Lets time pass. */

@@ -329,7 +329,7 @@ public final class KeyReader {
             } else if (type == JsonType.ARRAY) {
                 elements(document, at, texts);
             } else if (type != JsonType.NULL) {
-                throw new InvalidFieldException("Invalid JSON type: " + type + " type can't be converted to a text");
+                throw wrongType(type);
             }
         }
         return texts;
@@ -375,14 +375,19 @@ public final class KeyReader {
         if (found == null || document == null) {
             return null;
         }
-        if (found.length == 1 && document.type(found[0]) == JsonType.ARRAY) {
+        boolean isArray = found.length == 1 && document.type(found[0]) == JsonType.ARRAY;
+        if (isArray) {
             requireFewElements(document, found[0]);
             found = LongStream.iterate(document.first(found[0]), document::end).limit(document.count(found[0])).toArray();
         }
         double[] numbers = new double[found.length];
         int count = 0;
         for (long at : found) {
-            if (document.type(at) != JsonType.NULL) {
+            JsonType type = document.type(at);
+            if (type != JsonType.NULL) {
+                if ((isArray || found.length > 1) && !isNumber(type)) {
+                    throw new InvalidFieldException("NUMERIC fields can only contain numeric or nulls");
+                }
                 numbers[count++] = number(document, at);
             }
         }
@@ -402,12 +407,25 @@ public final class KeyReader {
 
     private static double number(Document document, long at) throws InvalidFieldException {
         JsonType type = document.type(at);
-        if (type == JsonType.STRING) {
-            throw new InvalidFieldException("Invalid JSON type: String type can represent only TEXT, TAG, GEO or GEOMETRY field");
-        } else if (type != JsonType.INTEGER && type != JsonType.NUMBER) {
-            throw new InvalidFieldException("Invalid JSON type: " + type + " type can't be converted to a number");
+        if (!isNumber(type)) {
+            throw wrongType(type);
         }
         return document.number(at);
+    }
+
+    private static boolean isNumber(JsonType type) {
+        return type == JsonType.INTEGER || type == JsonType.NUMBER;
+    }
+
+    /** The texts for single values are those of Redis, also in their grammar. */
+    private static InvalidFieldException wrongType(JsonType type) {
+        return new InvalidFieldException("Invalid JSON type: " + switch (type) {
+            case STRING -> "String type can represent only TEXT, TAG, GEO or GEOMETRY field";
+            case INTEGER, NUMBER -> "Numeric type can represent only NUMERIC field";
+            case BOOLEAN -> "Boolean type can be represent only TAG field";
+            case OBJECT -> "Object type can represent only GEOMETRY fields";
+            default -> type + " type can't be converted to a number";
+        });
     }
 
     /** The bytes of a vector in a hash; null if it is missing. */

@@ -34,6 +34,8 @@ public final class QueryParser {
     private final WordOptions options;
     private final WordParser words;
     private int depth;
+    /** Whether the latest part has attributes. */
+    private boolean attributed;
 
     private QueryParser(QueryText text, int dialect, WordOptions options) {
         this.text = text;
@@ -145,7 +147,8 @@ public final class QueryParser {
             part = operand instanceof Query.None ? operand : sign == '-' ? new Query.Not(operand) : new Query.Optional(operand);
         } else {
             part = primary();
-            if (text.isBefore('{')) {
+            attributed = text.isBefore('{');
+            if (attributed) {
                 part = AttributeParser.attributed(part, text);
             }
         }
@@ -159,13 +162,13 @@ public final class QueryParser {
         return oldDialect && text.isAtWord() ? run() : part();
     }
 
-    /** A part and the words that follow it. */
+    /** A part and the words that follow it, up to the first one with attributes. */
     private Query run() {
         List<Query> run = new ArrayList<>();
         do {
             run.add(part());
             text.skipSeparators();
-        } while (text.isAtWord());
+        } while (!attributed && text.isAtWord());
         return near(run);
     }
 

@@ -296,12 +296,17 @@ final class QueryText {
         return text.substring(start, at);
     }
 
-    /** The next number. It may be a parameter, also with a sign. */
+    /** The next number. It may be a parameter, also with a sign. A space may follow the sign. */
     double number() {
         skipSpaces();
-        if (next(1) == '$' && (next() == '-' || next() == '+')) {
-            return text.charAt(at++) == '-' ? -number() : number();
+        if ((next(1) == '$' || next(1) == ' ') && (next() == '-' || next() == '+')) {
+            return text.charAt(at++) == '-' ? -numberInOneWord() : numberInOneWord();
         }
+        return numberInOneWord();
+    }
+
+    private double numberInOneWord() {
+        skipSpaces();
         int start = at;
         boolean isParameter = next() == '$';
         String value = value();

@@ -239,7 +239,7 @@ final class Pipeline {
         if (following instanceof Step.Limit limit) {
             max = max == Step.SortBy.NO_MAX ? limit.offset() + limit.count() : Math.min(max, limit.offset() + limit.count());
         } else if (max == Step.SortBy.NO_MAX) {
-            max = SORTED_DEFAULT;
+            max = keys.isEmpty() ? Long.MAX_VALUE : SORTED_DEFAULT;
         }
         rows = new Sorting(rows, run, keys, max);
     }

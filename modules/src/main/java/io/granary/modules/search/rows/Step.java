@@ -52,6 +52,11 @@ public sealed interface Step {
 
         /** The maximum if the client names none. */
         static final long NO_MAX = -1;
+
+        /** Whether MAX lets more rows pass than these. Without MAX, only an order without keys lets all of them pass. */
+        public boolean mayExceed(long rows) {
+            return max == 0 || max > rows || (max == NO_MAX && keys.isEmpty());
+        }
     }
 
     /** A field by which rows are sorted. */

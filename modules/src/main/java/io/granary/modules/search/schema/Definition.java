@@ -35,7 +35,14 @@ public record Definition(
         NOOFFSETS,
         NOHL,
         MAXTEXTFIELDS,
-        SKIPINITIALSCAN
+        SKIPINITIALSCAN,
+        /** Asks Redis to index keys after the reply to their write. Granary always does. */
+        ASYNC;
+
+        /** Whether FT.INFO lists the option. */
+        public boolean isShown() {
+            return this != SKIPINITIALSCAN && this != ASYNC;
+        }
     }
 
     public static final Set<String> LANGUAGES = Set.of(
@@ -141,7 +148,7 @@ public record Definition(
 
     /** The level that a node needs to read this definition. */
     public FeatureLevel level() {
-        boolean isNew = arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
+        boolean isNew = options.contains(Option.ASYNC) || arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
             || fields.stream().anyMatch(field -> field.vector() != null && field.vector().algorithm() == Algorithm.SVS_VAMANA);
         return isNew ? FeatureLevel.RELEASE_7 : FeatureLevel.BASE;
     }

@@ -82,7 +82,7 @@ public record Field(
                 break;
             }
         }
-        if (flags.contains(Flag.SORTABLE) && (json || type == FieldType.NUMERIC)) {
+        if (flags.contains(Flag.SORTABLE) && (json || type == FieldType.NUMERIC || flags.contains(Flag.CASESENSITIVE))) {
             flags.add(Flag.UNF);
         }
         return new Field(source, name, type, flags, weight, separator, flat, phonetic, vector);
