@@ -43,6 +43,16 @@ class SphericalShapesTest {
         return "(%s %s, %s %s, %s %s, %s %s, %s %s)".formatted(west, south, east, south, east, north, west, north, west, south);
     }
 
+    /** The box around the directions of its points has its middle far from that of the band. */
+    @Test
+    void aBandOverThePacificIsOnTheGlobe() {
+        add("pacific", "POINT(-170 0)");
+        add("atlantic", "POINT(0 0)");
+
+        assertThat(find("globe", "WITHIN", "POLYGON((160 -5, 179 -5, -90 -5, -40 -5, -40 5, -90 5, 179 5, 160 5, 160 -5))"))
+                .containsExactly("pacific");
+    }
+
     /** Halfway, the line along 40 degrees reaches 44.1, and that along 60 degrees 63.4. */
     @Test
     void linesBendTowardsThePole() {

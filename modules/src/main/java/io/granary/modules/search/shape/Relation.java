@@ -20,7 +20,15 @@ public enum Relation {
             return document -> holds(document, query);
         }
         Shape wantedOnMap = wanted.onOwnMap();
+        Longitudes ofQuery = Longitudes.of(query);
         return document -> {
+            // most documents are far away, and a map costs much more than these tests
+            if (ofQuery.areApartFrom(Longitudes.of(document))) {
+                return this == DISJOINT;
+            }
+            if (this == CONTAINS && document.isPoint() && !query.isPoint()) {
+                return holds(document, query);
+            }
             SphericalShape found = SphericalShape.of(document);
             if (found == null) {
                 return holds(document, query);

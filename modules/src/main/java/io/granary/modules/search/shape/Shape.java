@@ -36,7 +36,7 @@ public record Shape(List<double[]> rings) {
         return new ShapeText(text).parse();
     }
 
-    private boolean isPoint() {
+    boolean isPoint() {
         return rings.getFirst().length == 2;
     }
 

@@ -18,6 +18,7 @@ final class SphericalShape {
 
     /** The cosine of the widest angle between the middle of a shape and one of its points. The map has no room for a right angle. */
     private static final double NEARNESS_MIN = 0.01;
+    private static final int CORRECTIONS_MAX = 200;
 
     /** A direction from the middle of the globe. Its length does not matter for the place that it points to. */
     private record Vector(double x, double y, double z) {
@@ -92,8 +93,28 @@ final class SphericalShape {
         return nearness >= NEARNESS_MIN ? new SphericalShape(rings, middle, nearness) : null;
     }
 
-    /** The middle of the box around some points. Unlike their average, it does not move towards a side with many of them. */
+    /**
+     * A direction that is near to all points, if this method finds one. Each correction goes towards the farthest point, to the place that
+     * is nearest to the middle of the globe (the algorithm of Gilbert).
+     */
     private static Vector middle(List<Vector> points) {
+        Vector middle = middleOfBox(points);
+        for (int i = 0; i < CORRECTIONS_MAX; i++) {
+            Vector farthest = points.getFirst();
+            for (Vector point : points) {
+                farthest = point.dot(middle) < farthest.dot(middle) ? point : farthest;
+            }
+            if (farthest.dot(middle.unit()) >= NEARNESS_MIN) {
+                break;
+            }
+            Vector way = farthest.plus(middle.times(-1));
+            middle = middle.plus(way.times(-middle.dot(way) / way.dot(way)));
+        }
+        return middle.unit();
+    }
+
+    /** The middle of the box around some points. Unlike their average, it does not move towards a side with many of them. */
+    private static Vector middleOfBox(List<Vector> points) {
         Vector least = points.getFirst();
         Vector most = least;
         for (Vector point : points) {
