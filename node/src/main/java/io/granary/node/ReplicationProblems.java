@@ -13,6 +13,7 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.replication.replicas.ForgottenReplicas;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.WriteQuorumGate;
@@ -59,7 +60,8 @@ final class ReplicationProblems implements ProblemSource {
         } else if (own != null && !own.linkUp()) {
             String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
             report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
-                    .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1));
+                    .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1)
+                    .fact("forgotten", own.downReason().contains(ForgottenReplicas.REFUSAL) ? 1 : 0));
         }
         replicas.tooSlow().forEach((name, bytes) -> slow(report, name, bytes));
         replicas.links().forEach(link -> small(report, link));

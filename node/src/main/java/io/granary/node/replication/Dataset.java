@@ -39,9 +39,9 @@ public final class Dataset {
     private volatile boolean synced;
     /**
      * The replication ID and offset of the file that this primary was started with. Null if there was no such file, or once this
-     * node has become a replica.
+     * node has become a replica or was elected anew.
      */
-    private @Nullable ReplicationPoint begunAt;
+    private volatile @Nullable ReplicationPoint begunAt;
     /** Whether a replica may have more than the files of this primary. Until that is decided, the data keep the epoch of the files. */
     private volatile boolean behind;
 
@@ -86,6 +86,13 @@ public final class Dataset {
     /** The epoch of the data up to an offset of a history: see {@link HistoryIds}. */
     public long epochOf(@Nullable String id, long offset) {
         return ids.epochOf(id, offset);
+    }
+
+    /** Whether a history has gone on beyond the file whose history this primary continues without an election. */
+    public boolean passesFile(String id, long offset) {
+        ReplicationPoint file = begunAt;
+        return file != null && history.ids().endOf(file.id()) == file.offset() + 1 && offset > file.offset()
+                && epochOf(id, offset) >= epochOf(file.id(), file.offset());
     }
 
     ReplicationLog history() {
@@ -323,6 +330,7 @@ public final class Dataset {
                 return;
             }
             history.rename(ids.from(history.offset(), epoch));
+            begunAt = null;
         } finally {
             keyspace.unlockAll();
         }

@@ -77,6 +77,13 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
         return other.equalsIgnoreCase(id) || next <= endOf(other);
     }
 
+    /** Whether this history has all of history {@code other} before {@code next}, also if only a snapshot has named that ID. */
+    public boolean includes(String other, long next) {
+        String named = other + "=";
+        return continues(other, next) || Stream.of(inherited.split(",")).filter(each -> each.startsWith(named))
+                .anyMatch(each -> next <= Long.parseLong(each.substring(named.length())));
+    }
+
     /** Whether the history has or had this ID, up to any offset. */
     public boolean knows(String other) {
         return other.equalsIgnoreCase(id) || endOf(other) >= 0;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -60,7 +61,8 @@ final class Advice {
             case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(problem.advice());
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(problem.advice());
             case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
-            case REPLICA_LINK -> forLink(node, problem).orElse(problem.advice());
+            case REPLICA_LINK -> forLink(node).orElse(problem.advice());
+            case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
@@ -93,23 +95,25 @@ final class Advice {
         return survey.command("call", command + " --only-node " + node.address());
     }
 
-    private Optional<String> forLink(NodeReport replica, NodeProblem problem) {
-        Optional<NodeReport> primary = survey.find(replica.self().primaryId());
-        return causedBy(replica, primary.stream().toList()).or(() -> primary.flatMap(found -> forgotten(replica, found, problem)));
+    private Optional<String> forLink(NodeReport replica) {
+        return causedBy(replica, survey.find(replica.self().primaryId()).stream().toList()).or(() -> ifForgotten(replica));
     }
 
-    /** Both ways out if a primary does not know its replica. The calls begin at the replica, which knows both nodes. */
-    private Optional<String> forgotten(NodeReport replica, NodeReport primary, NodeProblem problem) {
-        if (!primary.reachable() || problem.number("syncing", 0) == 1
-                || primary.known().stream().anyMatch(entry -> entry.id().equals(replica.id()))) {
-            return Optional.empty();
-        }
+    private Optional<String> ifForgotten(NodeReport replica) {
+        return replica.problems().stream().noneMatch(own -> own.is(ProblemCode.REPLICA_LINK) && own.number("forgotten", 0) == 1)
+                ? Optional.empty() : survey.find(replica.self().primaryId()).map(primary -> forgotten(replica, primary));
+    }
+
+    /** Both ways out if a primary refuses a replica with later writes. The calls begin at the replica, which surely knows both nodes. */
+    private String forgotten(NodeReport replica, NodeReport primary) {
+        BiFunction<NodeReport, String, String> call =
+                (node, command) -> survey.caller().command("call", replica.address(), command + " --only-node " + node.address());
         String meet = Stream.of(Formation.meet(replica.address(), replica.self().busPort())).map(String::valueOf)
                 .collect(Collectors.joining(" "));
-        return Optional.of("To keep the data of the replica, first run "
-                + survey.caller().command("call", replica.address(), "CLUSTER FAILOVER TAKEOVER --only-node " + replica.address())
-                + ". Then, or to keep the data of the primary, run "
-                + survey.caller().command("call", replica.address(), meet + " --only-node " + primary.address()));
+        return "If you have removed " + replica.address() + ", stop it. Otherwise its primary has started from an older folder. "
+                + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and " + call.apply(primary, meet)
+                + ". To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and " + survey.caller().program()
+                + " add-node " + replica.address() + " " + primary.address() + " --replica" + survey.caller().options();
     }
 
     /** One call reaches one node, or all. */

@@ -36,7 +36,8 @@ public final class Joining {
 
     /** Whether all members know the node, and the node knows some members. After CLUSTER RESET it has forgotten them. */
     public boolean isMember() {
-        boolean knowsOthers = survey.reports().size() == 1 || newcomer.known().stream().anyMatch(entry -> !entry.myself());
+        boolean knowsOthers = survey.reports().stream().allMatch(member -> member.id().equals(newcomer.id()))
+                || newcomer.known().stream().anyMatch(entry -> !entry.myself());
         return knowsOthers && survey.answering().stream()
                 .allMatch(member -> member.known().stream().anyMatch(entry -> entry.id().equals(newcomer.id())));
     }

@@ -20,25 +20,30 @@ import org.junit.jupiter.api.Tag;
 @Tag("system")
 class ForgottenReplicaTest extends WithOperator {
 
-    private static final Pattern COMMAND = Pattern.compile("granary (call .*? --only-node [\\d.:]+\\d)");
+    private static final Pattern COMMAND = Pattern.compile("granary (call .*? --only-node [\\d.:]+\\d|add-node .*? --replica)");
 
     private Site site;
     private SimulatedServer primary;
     private SimulatedServer replica;
+    private FolderCopy alone;
 
     @BeforeEach
-    void setBack() throws IOException {
+    void form() throws IOException {
         site = formed(Setting.PROMISE_ON_DISK, 1, 0);
         primary = site.servers().getFirst();
         Site.call(primary.port(), "SET", "key", "old");
         primary.terminate();
-        FolderCopy alone = primary.copyFolder();
+        alone = primary.copyFolder();
         primary.start();
         replica = site.newServer("", Site.OLD_PASSWORD);
         granary(0, "add-node " + replica.address() + " " + primary.address() + " --replica");
         Site.call(primary.port(), "SET", "key", "new");
         await().until(() -> valueAtReplica().equals("new"));
+        // until then the replica would meet its primary again
+        Pause.ms(3L * NODE_TIMEOUT_MS);
+    }
 
+    private void setBack() throws IOException {
         primary.kill(true);
         alone.restore();
         primary.start();
@@ -53,24 +58,81 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theOperatorKeepsTheWritesOfTheReplica() throws IOException {
-        advice().forEach(command -> granary(0, command));
-
-        awaitReplicaOf(replica, primary);
-        assertThat(Site.call(replica.port(), "GET", "key").text()).isEqualTo("new");
+        setBack();
+        keepReplica();
     }
 
     @Simulated
     void theOperatorKeepsTheFolderOfThePrimary() throws IOException {
-        granary(0, advice().getLast());
+        setBack();
+        keepPrimary();
+    }
 
+    @Simulated
+    void theWritesStayIfTheNodesMeetAgain() throws IOException {
+        setBack();
+        meet();
+        keepReplica();
+    }
+
+    @Simulated
+    void theOperatorKeepsTheFolderAfterTheNodesHaveMetAgain() throws IOException {
+        setBack();
+        meet();
+        keepPrimary();
+    }
+
+    /** Nodes with seeds do so by themselves. */
+    private void meet() throws IOException {
+        Site.call(primary.port(), "CLUSTER", "MEET", "127.0.0.1", replica.port());
+        Pause.ms(10L * NODE_TIMEOUT_MS);
+        assertThat(primary.view().nodes()).hasSize(2);
+        assertThat(valueAtReplica()).isEqualTo("new");
+    }
+
+    private void keepReplica() throws IOException {
+        advice().subList(0, 2).forEach(command -> granary(0, command));
+        awaitReplicaOf(replica, primary);
+        assertThat(Site.call(replica.port(), "GET", "key").text()).isEqualTo("new");
+    }
+
+    private void keepPrimary() throws IOException {
+        advice().subList(2, 4).forEach(command -> granary(0, command));
         awaitReplicaOf(primary, replica);
         assertThat(valueAtReplica()).isEqualTo("old");
+    }
+
+    /** After two rewrites and restarts, only the file of the primary names the history of the replica. */
+    @Simulated
+    void aRemovedReplicaWithoutLaterWritesIsNotRefused() throws IOException {
+        String id = Site.call(replica.port(), "CLUSTER", "MYID").text();
+        primary.host().cutTowards(replica.host());
+        replica.host().cutTowards(primary.host());
+        Site.call(primary.port(), "CLUSTER", "FORGET", id);
+        for (int restart = 0; restart < 2; restart++) {
+            write("newer");
+            Site.call(primary.port(), "BGREWRITEAOF");
+            await().until(() -> Site.call(primary.port(), "INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
+            primary.terminate();
+            primary.start();
+        }
+
+        write("newest");
+        primary.host().healTowards(replica.host());
+        replica.host().healTowards(primary.host());
+
+        await().until(() -> valueAtReplica().equals("newest"));
+        assertThat(primary.view().nodes()).hasSize(1);
+    }
+
+    private void write(String value) {
+        await().ignoreExceptions().until(() -> Site.call(primary.port(), "SET", "key", value).text().equals("OK"));
     }
 
     private List<String> advice() {
         String line = granary(3, "status " + replica.address()).out().lines().findFirst().orElseThrow();
         List<String> commands = COMMAND.matcher(line).results().map(found -> found.group(1)).toList();
-        assertThat(commands).as(line).hasSize(2);
+        assertThat(commands).as(line).hasSize(4);
         return commands;
     }
 

@@ -16,6 +16,9 @@ import java.util.function.Supplier;
  */
 public final class ForgottenReplicas {
 
+    /** The replica finds this text in the reason why its link is down. */
+    public static final String REFUSAL = "This master lacks writes that the replica has";
+
     private final ReplicationLog history;
     private final Dataset dataset;
     private final NodeCondition condition;
@@ -29,13 +32,16 @@ public final class ForgottenReplicas {
         this.view = view;
     }
 
-    /** Refuses an unknown node that has writes of this shard which this primary lacks. An operator decides with CLUSTER MEET. */
+    /**
+     * Refuses a node with writes of this shard that this primary lacks, unless an election or the wait of the start has given them up. The
+     * node may have become known since the start. An operator promotes it, or resets it.
+     */
     void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
         WriteQuorum.Follower replica = terms.identity();
         if (replica != null && condition.writeQuorum() && dataset.epochOf(historyId, next - 1) != ReplicationStatus.NO_EPOCH
-                && !history.ids().continues(historyId, next) && view.get().node(replica.node()) == null) {
-            throw new CommandException("NOMASTERLINK This master does not know the replica, and lacks some of its writes. It may have "
-                    + "started from an older folder");
+                && !history.ids().includes(historyId, next)
+                && (view.get().node(replica.node()) == null || dataset.passesFile(historyId, next - 1))) {
+            throw new CommandException("NOMASTERLINK " + REFUSAL);
         }
     }
 }
