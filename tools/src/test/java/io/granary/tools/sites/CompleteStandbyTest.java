@@ -9,6 +9,7 @@ import io.granary.slots.Slot;
 import io.granary.tools.cluster.InfoText;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -163,13 +164,42 @@ class CompleteStandbyTest extends TwoSites {
     }
 
     @Simulated
+    void theNextRunnerWaitsForAnOwnerThatMayHaveLaterChanges() {
+        start(new Shape(1, 0), new Shape(3, 1), "--cluster-require-full-coverage", "no");
+        pair();
+        SimulatedServer owner = us.owner(Slot.COUNT - 1);
+        List<SimulatedServer> shard = List.of(owner, us.replicasOf(owner).getFirst());
+        Pause.ms(2000);
+        eu.ask("SET", "old", "2");
+        assertThat(eu.ask("SAVE")).isEqualTo("OK");
+        soon(() -> assertThat(us.ask("GET", "old")).isEqualTo("2"));
+        eu.ask("SET", "{a}order", "paid");
+        soon(() -> assertThat(us.ask("GET", "{a}order")).isEqualTo("paid"));
+        Map<String, String> copy = us.contents();
+
+        eu.losePower();
+        SimulatedServer runner = us.replicasOf(us.runner()).getFirst();
+        us.failOver(runner);
+        shard.forEach(SimulatedServer::pause);
+        soon(() -> assertThat(us.ask(runner, "CLUSTER", "NODES")).contains("master,fail "));
+        eu.start();
+        Pause.ms(5000);
+        shard.forEach(SimulatedServer::resume);
+
+        us.awaitWhole();
+        requireHeld(copy);
+    }
+
+    @Simulated
     void aSnapshotThatLacksOnlyPingsNeedsNoOperator() {
         start(new Shape(1, 0), new Shape(1, 0), "--repl-ping-replica-period", "1");
         pair();
         writeOrders();
         assertThat(eu.ask("SAVE")).isEqualTo("OK");
         long saved = eu.sum("replication", "master_repl_offset");
-        soon(() -> assertThat(eu.sum("replication", "master_repl_offset")).isGreaterThan(saved));
+        // longer than the minute of changes that a primary with a quorum may lack
+        Pause.ms(70_000);
+        assertThat(eu.sum("replication", "master_repl_offset")).isGreaterThan(saved);
         awaitComplete();
 
         eu.losePower();

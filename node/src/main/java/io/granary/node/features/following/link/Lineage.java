@@ -30,8 +30,8 @@ public final class Lineage {
 
     private static final long TOLERATED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The end of the received log at a time. */
-    private record Sample(long nanos, long offset) {}
+    /** The end of the received log at a time, and that of its last change. */
+    private record Sample(long nanos, long offset, long changesEnd) {}
 
     /** Whether the cluster is a standby. */
     private final boolean standby;
@@ -117,9 +117,9 @@ public final class Lineage {
     /** Notes how far the log has arrived. Called once a second. The last minute ends with the last change, however long ago that was. */
     synchronized void sample(long nowNanos) {
         if (copy != null && (lastMinute.isEmpty() || lastMinute.getLast().offset() < copy.log().end())) {
-            lastMinute.add(new Sample(nowNanos, copy.log().end()));
+            lastMinute.add(new Sample(nowNanos, copy.log().end(), copy.log().changesEnd()));
             while (nowNanos - lastMinute.getFirst().nanos() > TOLERATED_NANOS) {
-                floor = Math.max(floor, lastMinute.removeFirst().offset());
+                floor = Math.max(floor, lastMinute.removeFirst().changesEnd());
             }
         }
     }

@@ -1,5 +1,8 @@
 package io.granary.node.features.following.link;
 
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeView;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.StepException;
@@ -217,7 +220,13 @@ public final class Link implements Intake.Listener, AutoCloseable {
         if (now == null) {
             return 0;
         }
-        SlotMarkers markers = new OwnerMarkers(services).read(services.view().get(), false);
+        ClusterView view = services.view().get();
+        for (NodeView owner : view.nodes()) {
+            if (owner.is(NodeFlag.FAIL) && view.ownedBy(owner).intersects(now.confirmed().slots())) {
+                throw new IOException("Node " + owner.address() + " of this site has failed, and may have changes that the primary lacks");
+            }
+        }
+        SlotMarkers markers = new OwnerMarkers(services).read(view, false);
         long[] copies = now.confirmed().copyNumbers();
         return IntStream.of(now.confirmed().slots().toArray()).filter(slot -> markers.copyNumber(slot) == copies[slot])
                 .mapToLong(slot -> Place.offsetOf(markers.position(slot))).max().orElse(0);
