@@ -4,6 +4,7 @@ import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCountUtil;
@@ -14,15 +15,15 @@ import java.util.concurrent.TimeUnit;
  * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still
  * arrives.
  */
-final class Farewell extends ChannelInboundHandlerAdapter {
+public final class Farewell extends ChannelInboundHandlerAdapter {
 
-    /** How long the client may take to send the rest. */
+    /** How long the client may take to send the rest, or to read more of its replies. */
     private static final int TIMEOUT_SECONDS = 10;
 
     private final String lastReply;
 
-    /** @param lastReply in the format of the protocol; empty for none */
-    Farewell(String lastReply) {
+    /** Creates the handler. {@code lastReply} has the format of the protocol, and is empty for none. */
+    public Farewell(String lastReply) {
         this.lastReply = lastReply;
     }
 
@@ -35,7 +36,23 @@ final class Farewell extends ChannelInboundHandlerAdapter {
             }
         });
         context.channel().config().setAutoRead(true);
-        context.executor().schedule(() -> context.close(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        closeLater(context);
+    }
+
+    private static void closeLater(ChannelHandlerContext context) {
+        long before = waitingBytes(context);
+        context.executor().schedule(() -> {
+            if (waitingBytes(context) < before) {
+                closeLater(context);
+            } else {
+                context.close();
+            }
+        }, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private static long waitingBytes(ChannelHandlerContext context) {
+        ChannelOutboundBuffer waiting = context.channel().unsafe().outboundBuffer();
+        return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.granary.node.standalone;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientProfile;
+import io.granary.node.client.Farewell;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Uncaught;
@@ -384,6 +385,13 @@ final class Join extends ChannelInboundHandlerAdapter {
             return;
         }
         if (upstream != ended) {
+            return;
+        }
+        if (ended.joined() && active && !finished) {
+            // a reset would discard the replies of requests that have run
+            upstream = null;
+            leave();
+            client.pipeline().replace(this, null, new Farewell(""));
             return;
         }
         if (ended.joined() || ended.givesBack() || mayHaveChanged(ended)) {

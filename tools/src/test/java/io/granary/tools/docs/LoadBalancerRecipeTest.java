@@ -40,7 +40,8 @@ final class LoadBalancerRecipeTest {
 
         EmbeddedCluster start() {
             return EmbeddedCluster.start(1, "--cluster-shared", "users functions settings", "--repl-diskless-sync-delay", "0",
-                    "--standalone-port", Integer.toString(standalonePort), "--metrics-port", Integer.toString(metricsPort));
+                    "--standalone-port", Integer.toString(standalonePort), "--metrics-port", Integer.toString(metricsPort),
+                    "--metrics-bind", "127.0.0.1");
         }
 
         String serverLine() {

@@ -40,6 +40,7 @@ class ClientsOfOldSiteTest extends TwoSites {
             clusterWorker.request("BRPOP", "jobs", "0");
             subscriber.ask("SUBSCRIBE", "news");
             soon(() -> assertThat(operator.ask("INFO", "everything").text()).contains("blocked_clients:2"));
+            operator.ask("CLIENT", "LIST");
             ofStandby.ask("GET", "a");
 
             granary("take-over", us.address());
@@ -74,6 +75,22 @@ class ClientsOfOldSiteTest extends TwoSites {
             assertThat(writer.rest()).isEqualTo(":2\r\n");
         }
         assertThat(eu.askStandalone(owner, "GET", "count")).isEqualTo("2");
+    }
+
+    /** A connection that is closed at once answers further requests with a reset, which discards the replies that wait at the client. */
+    @Simulated
+    void aClientThatIsPassedOnGetsItsRepliesAlthoughItGoesOnSending() {
+        pair(new Shape(1, 1));
+        try (Connection writer = eu.connect(eu.standalonePort(eu.replicasOf(eu.runner()).getFirst()))) {
+            writer.request("INCR", "count");
+            soon(() -> assertThat(eu.askStandalone(eu.runner(), "GET", "count")).isEqualTo("1"));
+            granary("take-over", us.address());
+            for (int i = 0; i < 3; i++) {
+                writer.request("INCR", "count");
+                Pause.ms(100);
+            }
+            assertThat(writer.rest()).isEqualTo(":1\r\n");
+        }
     }
 
     @Simulated

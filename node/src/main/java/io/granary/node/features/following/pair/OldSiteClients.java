@@ -45,6 +45,7 @@ final class OldSiteClients {
             return true;
         }
         Command<?> last = session.profile().lastCommand();
-        return last != null && !last.is(CommandFlag.NO_AUTH) && last.group() != Group.SERVER && last.group() != Group.CLUSTER;
+        return last != null && !last.is(CommandFlag.NO_AUTH) && !last.is(CommandFlag.ADMIN)
+                && last.group() != Group.SERVER && last.group() != Group.CLUSTER;
     }
 }
