@@ -268,6 +268,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
+    public void startedAlone() {
+        replication.dataset().startedAlone();
+    }
+
+    @Override
     public boolean startedBehind() {
         Loading.FileFacts file = files.get();
         if (file.obsolete()) {

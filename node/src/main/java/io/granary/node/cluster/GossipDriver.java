@@ -157,6 +157,9 @@ public final class GossipDriver {
             bus.bind(addresses, busPort);
             run(() -> {
                 handle(new Input.Started());
+                if (view().nodes().size() == 1) {
+                    replication.startedAlone();
+                }
                 boolean behind = replication.startedBehind();
                 handle(new Input.Replicated(replication.status()));
                 refusesReplicas = true;

@@ -44,6 +44,7 @@ public final class Dataset {
     private volatile @Nullable ReplicationPoint begunAt;
     /** Whether a replica may have more than the files of this primary. Until that is decided, the data keep the epoch of the files. */
     private volatile boolean behind;
+    private volatile boolean startedAlone;
 
     Dataset(
             Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, HistoryIds ids,
@@ -88,10 +89,10 @@ public final class Dataset {
         return ids.epochOf(id, offset);
     }
 
-    /** Whether a history has gone on beyond the file whose history this primary continues without an election. */
+    /** Whether a history has gone on beyond the file that this primary continues, although no other node has confirmed that file. */
     public boolean passesFile(String id, long offset) {
         ReplicationPoint file = begunAt;
-        return file != null && history.ids().endOf(file.id()) == file.offset() + 1 && offset > file.offset()
+        return startedAlone && file != null && history.ids().endOf(file.id()) == file.offset() + 1 && offset > file.offset()
                 && epochOf(id, offset) >= epochOf(file.id(), file.offset());
     }
 
@@ -291,6 +292,11 @@ public final class Dataset {
         } finally {
             keyspace.unlockAll();
         }
+    }
+
+    /** This node has known no other one at its start. */
+    public void startedAlone() {
+        startedAlone = true;
     }
 
     /** The files of this node may lack writes. To be called before they are loaded. */

@@ -121,6 +121,26 @@ class OlderFolderTest {
         cluster.await("P1 serves", () -> p1.ask("GET", "{b}").equals("new"));
     }
 
+    /** A primary without slots does not wait for its replica, whose log is longer only by pings. */
+    @Simulated
+    void aPrimaryWithoutSlotsTakesItsReplicaBack() {
+        start("--repl-ping-replica-period", "1");
+        DurableNode p4 = cluster.newMember("P4");
+        cluster.newReplica("R4", p4);
+        cluster.await("the cluster is whole", cluster::isWhole);
+        p4.kill();
+        FolderCopy snapshot = p4.copyFolder();
+        p4.start();
+        Pause.ms(NODE_TIMEOUT_MS);
+
+        p4.kill();
+        snapshot.restore();
+        p4.start();
+
+        Pause.ms(NODE_TIMEOUT_MS);
+        cluster.await("the cluster is whole", cluster::isWhole);
+    }
+
     @Simulated
     void aSnapshotFromBeforeThePromiseReplacesNothing() {
         start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");

@@ -33,8 +33,8 @@ public final class ForgottenReplicas {
     }
 
     /**
-     * Refuses a node with writes of this shard that this primary lacks, unless an election or the wait of the start has given them up. The
-     * node may have become known since the start. An operator promotes it, or resets it.
+     * Refuses a node with writes of this shard that this primary lacks, if the node is unknown, or this primary has started alone. In other
+     * cases an election or the wait of the start has given these writes up. An operator promotes a refused node, or resets it.
      */
     void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
         WriteQuorum.Follower replica = terms.identity();
