@@ -7,7 +7,9 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -21,6 +23,8 @@ public final class Farewell extends ChannelInboundHandlerAdapter {
     private static final int TIMEOUT_SECONDS = 10;
 
     private final String lastReply;
+    private boolean allSent;
+    private boolean inputEnded;
 
     /** Creates the handler. {@code lastReply} has the format of the protocol, and is empty for none. */
     public Farewell(String lastReply) {
@@ -29,25 +33,34 @@ public final class Farewell extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), lastReply)).addListener(_ -> {
-            if (context.channel() instanceof DuplexChannel socket) {
-                // not in the listener itself, which runs while the connection still walks through what it has written
-                context.executor().execute(socket::shutdownOutput);
-            }
-        });
+        // not in the listener itself, which runs while the connection still walks through what it has written
+        context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), lastReply))
+                .addListener(_ -> context.executor().execute(() -> endOutput(context)));
         context.channel().config().setAutoRead(true);
         closeLater(context);
     }
 
+    private void endOutput(ChannelHandlerContext context) {
+        allSent = true;
+        SslHandler tls = context.pipeline().get(SslHandler.class);
+        if (inputEnded) {
+            context.close();
+        } else if (context.channel() instanceof DuplexChannel socket) {
+            (tls == null ? context.newSucceededFuture() : tls.closeOutbound())
+                    .addListener(_ -> context.executor().execute(socket::shutdownOutput));
+        }
+    }
+
     private static void closeLater(ChannelHandlerContext context) {
         long before = waitingBytes(context);
-        context.executor().schedule(() -> {
+        Future<?> timer = context.executor().schedule(() -> {
             if (waitingBytes(context) < before) {
                 closeLater(context);
             } else {
                 context.close();
             }
         }, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        context.channel().closeFuture().addListener(_ -> timer.cancel(false));
     }
 
     private static long waitingBytes(ChannelHandlerContext context) {
@@ -63,7 +76,10 @@ public final class Farewell extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event == ChannelInputShutdownEvent.INSTANCE) {
-            context.close();
+            inputEnded = true;
+            if (allSent) {
+                context.close();
+            }
         }
     }
 

@@ -9,7 +9,6 @@ import io.granary.slots.Slot;
 import io.granary.tools.cluster.InfoText;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
