@@ -9,6 +9,7 @@ import static io.granary.node.problem.ProblemCode.NODES_FILE_FAILED;
 import static io.granary.node.problem.ProblemCode.NODE_LOGIN;
 import static io.granary.node.problem.ProblemCode.NODE_UNREACHABLE;
 
+import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.problem.ProblemCode;
 import java.util.Comparator;
@@ -73,8 +74,9 @@ final class Advice {
             case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
             case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
             case MEMORY_FULL -> room(node);
-            case SAVE_FAILED -> saveAgain(node, problem, "BGSAVE");
-            case REWRITE_FAILED -> saveAgain(node, problem, "BGREWRITEAOF");
+            case AOF_FAILED, NODES_FILE_FAILED -> stalled(List.of(node)).orElse(problem.advice());
+            case SAVE_FAILED -> stalled(List.of(node)).orElse(slowSave(node) + saveAgain(node, problem, "BGSAVE"));
+            case REWRITE_FAILED -> stalled(List.of(node)).orElse(saveAgain(node, problem, "BGREWRITEAOF"));
             case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
             case REPLICA_SMALL -> involved.stream().findFirst()
                     .map(replica -> beforeLimit(List.of(replica), (double) node.maxMemory())
@@ -116,6 +118,17 @@ final class Advice {
                 + " add-node " + replica.address() + " " + primary.address() + " --replica" + survey.caller().options();
     }
 
+    /** While a disk hangs, its node casts no vote, cannot take over, and reports its last error although that may have passed. */
+    private Optional<String> stalled(List<NodeReport> nodes) {
+        return root(nodes, Set.of(DISK_STALLED));
+    }
+
+    /** A node cannot tell a long save from one that hangs. */
+    private static String slowSave(NodeReport node) {
+        long seconds = node.info().number("rdb_current_bgsave_time_sec");
+        return seconds * 1000 < DiskWatch.STALLED_MS ? "" : "Check the disk of the node, whose next save has run for " + seconds + " s. ";
+    }
+
     /** One call reaches one node, or all. */
     private String saveAgain(NodeReport node, NodeProblem problem, String command) {
         return "Make room on its disk, and run " + (survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command));
@@ -141,7 +154,12 @@ final class Advice {
 
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */
     Optional<String> againstVotes() {
-        return root(survey.reports(), AGAINST_VOTES);
+        return root(survey.reports(), AGAINST_VOTES).or(() -> stalled(survey.answering().stream().filter(this::takesPartInVotes).toList()));
+    }
+
+    /** A primary votes, and the replica of a primary that is down has to store its election. */
+    private boolean takesPartInVotes(NodeReport node) {
+        return node.hasEntry() && (node.isPrimary() || survey.find(node.self().primaryId()).filter(NodeReport::runs).isEmpty());
     }
 
     /** Which running primaries do not reach each other, with the next step. */

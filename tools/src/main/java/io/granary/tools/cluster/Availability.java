@@ -23,11 +23,23 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
         SlotSet readable = SlotSet.EMPTY;
         SlotSet writable = SlotSet.EMPTY;
         for (NodeReport node : survey.reports()) {
+            if (mayBeReplaced(survey, node)) {
+                readable = readable.plus(node.slots());
+                writable = writable.plus(node.slots());
+            }
             SlotSet served = node.runs() ? node.slots().minus(hit(node, Effect.NO_SERVICE)) : SlotSet.EMPTY;
             readable = readable.plus(served);
             writable = writable.plus(served.minus(hit(node, Effect.NO_WRITES)));
         }
         return new Availability(survey, SlotSet.ALL.minus(readable), readable.minus(writable));
+    }
+
+    /** A primary that is cut off does not hear of its successor, and the nodes that could tell may refuse this tool. */
+    private static boolean mayBeReplaced(Survey survey, NodeReport node) {
+        return node.problems().stream().anyMatch(problem -> problem.is(ProblemCode.NO_MAJORITY))
+                && survey.owners().stream().anyMatch(NodeReport::refused)
+                && survey.reports().stream()
+                        .anyMatch(other -> other.refused() && other.hasEntry() && other.self().primaryId().equals(node.id()));
     }
 
     private static SlotSet hit(NodeReport node, Effect effect) {

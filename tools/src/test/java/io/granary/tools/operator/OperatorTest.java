@@ -77,6 +77,30 @@ class OperatorTest extends WithOperator {
         }
     }
 
+    @Simulated
+    void aHangingDiskIsNamedIfItPreventsAnElection() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            site.shards().getFirst().getLast().disk().hang(false);
+            new Fault(Kind.LOST_MACHINE, 0, false, 0).strike(site);
+            repair(site, clients, operator(site));
+        }
+    }
+
+    @Simulated
+    void aHangingDiskIsNamedIfItHidesThatThereIsRoomAgain() throws IOException {
+        for (Setting setting : List.of(Setting.PROMISE_ON_DISK, Setting.PROMISE)) {
+            try (Site site = formed(setting, 1, 1)) {
+                Clients clients = new Clients(site);
+                clients.fill();
+                new Fault(Kind.HANGING_DISK, 0, false, 0).strike(site);
+                new Fault(Kind.FULL_DISK, 0, true, 0).strike(site);
+                repair(site, clients, operator(site));
+            }
+        }
+    }
+
     /** A node does not try its login at a peer that is silent, so it has to do so when the peer returns. */
     @Simulated
     void aWrongLoginIsKnownAgainWhenTheOwnerOfTheStandaloneServerReturns() throws IOException {
