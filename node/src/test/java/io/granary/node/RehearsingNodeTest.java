@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class RehearsingNodeTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(100);
-    private static final Length SHORT = new Length(40, PATIENCE.toMillis());
+    private static final Duration TIMEOUT = Duration.ofSeconds(100);
+    private static final Length SHORT = new Length(40, TIMEOUT.toMillis());
     private static final String COMPLETE = "The rehearsal has ended after";
 
     private final ByteArrayOutputStream log = new ByteArrayOutputStream();
@@ -59,7 +59,7 @@ class RehearsingNodeTest {
     }
 
     private String logAtTheEnd() {
-        await().atMost(PATIENCE).until(() -> InfoText.of(client, "server").number("rehearsing") == 0);
+        await().atMost(TIMEOUT).until(() -> InfoText.of(client, "server").number("rehearsing") == 0);
         return log.toString(UTF_8);
     }
 
@@ -100,7 +100,7 @@ class RehearsingNodeTest {
 
     @Test
     void aNodeServesDuringItsRehearsalAndAnOperatorCanEndIt() throws Exception {
-        start(new Length(Integer.MAX_VALUE, PATIENCE.toMillis()), List.of());
+        start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of());
 
         assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
         int metrics = Scrape.open(client);
@@ -113,11 +113,11 @@ class RehearsingNodeTest {
 
     @Test
     void anOwnerOfSlotsIsReadyDuringItsRehearsal() throws Exception {
-        start(new Length(Integer.MAX_VALUE, PATIENCE.toMillis()), List.of("--cluster-enabled", "yes"));
+        start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of("--cluster-enabled", "yes"));
         int metrics = Scrape.open(client);
         client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
 
-        await().atMost(PATIENCE).until(() -> Scrape.get(metrics, "/readyz").statusCode() == 200);
+        await().atMost(TIMEOUT).until(() -> Scrape.get(metrics, "/readyz").statusCode() == 200);
         assertThat(InfoText.of(client, "server").number("rehearsing")).isOne();
         client.configure("rehearsal", "no");
         assertThat(logAtTheEnd()).contains("it was turned off");
@@ -127,7 +127,7 @@ class RehearsingNodeTest {
     void aRehearsalEndsAtItsLimit() throws Exception {
         start(new Length(Integer.MAX_VALUE, 500), List.of());
 
-        await().atMost(PATIENCE).untilAsserted(
+        await().atMost(TIMEOUT).untilAsserted(
                 () -> assertThat(logAtTheEnd()).contains("The rehearsal has ended early: its time is over"));
     }
 }

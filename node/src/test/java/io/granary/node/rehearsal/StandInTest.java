@@ -29,7 +29,7 @@ class StandInTest {
         }
     }
 
-    /** Nobody reads the replies, so a wrong line would rehearse only its error. */
+    /** The rehearsal drops the replies, so a wrong line would rehearse only its error. */
     @Test
     void noFrequentLineOfTheScriptFails() throws IOException {
         Script script = Script.read();
