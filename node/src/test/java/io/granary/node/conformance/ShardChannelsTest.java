@@ -51,9 +51,11 @@ class ShardChannelsTest {
             for (Connection each : List.of(one, two, three)) {
                 await().until(() -> {
                     String info = each.ask("CLUSTER", "INFO").text();
+                    String nodes = each.ask("CLUSTER", "NODES").text();
+                    // Redis publishes only over the links that it has, and opens a link some time after it has heard of a node.
                     return info.contains("cluster_state:ok") && info.contains("cluster_known_nodes:3")
-                            && each.ask("CLUSTER", "NODES").text().lines().filter(line -> line.contains(" slave ")
-                                    || line.contains(",slave ")).count() == 1;
+                            && !nodes.contains("disconnected") && !nodes.contains("handshake")
+                            && nodes.lines().filter(line -> line.contains(" slave ") || line.contains(",slave ")).count() == 1;
                 });
             }
             await().until(() -> three.ask("INFO", "replication").text().contains("master_link_status:up"));
