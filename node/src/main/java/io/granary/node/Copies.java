@@ -38,7 +38,7 @@ record Copies(
         HistoryIds ids = new HistoryIds(base.names(), () -> {
             ClusterView view = peers.view();
             return view == null ? null : view.myself();
-        });
+        }, () -> storage.history().ids().id());
         Replication replication = new Replication(
                 storage.history(), keyspace, condition, peers.connector(), persistence.loading(), obsoleteFiles, ids, clock, log,
                 base.faults(), configuration);

@@ -147,7 +147,7 @@ final class NodeCommands {
         Replication replication = copies.replication();
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
-        ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), base.condition(), peers.cluster()::view);
+        ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), peers::view);
         families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten,
                 clients.scripting().functions()::requireLoadable, base.log()).table());
         families.add(new RoleCommands(

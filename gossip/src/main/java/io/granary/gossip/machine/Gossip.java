@@ -116,6 +116,11 @@ public final class Gossip {
         return gossip;
     }
 
+    /** Whether this node has started from a nodes file. */
+    public boolean isRestored() {
+        return loaded != null;
+    }
+
     private Gossip(Node myself, NodesFile.@Nullable Loaded loaded, GossipSettings settings, RandomGenerator random) {
         this.loaded = loaded;
         this.state = new ClusterState(settings, random, myself);

@@ -268,8 +268,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void startedAlone() {
-        replication.dataset().startedAlone();
+    public void restartedAlone() {
+        replication.dataset().restartedAlone();
     }
 
     @Override

@@ -157,8 +157,8 @@ public final class GossipDriver {
             bus.bind(addresses, busPort);
             run(() -> {
                 handle(new Input.Started());
-                if (view().nodes().size() == 1) {
-                    replication.startedAlone();
+                if (loaded.isRestored() && view().nodes().size() == 1) {
+                    replication.restartedAlone();
                 }
                 boolean behind = replication.startedBehind();
                 handle(new Input.Replicated(replication.status()));

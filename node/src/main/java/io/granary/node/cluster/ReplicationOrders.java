@@ -66,8 +66,8 @@ interface ReplicationOrders {
     /** Sets how long a client waits for the lease at most. Called now and then. */
     void patience(long ms);
 
-    /** This node has started without knowing another one, so it asks none whether its data are the latest. */
-    default void startedAlone() {}
+    /** This node has restarted without knowing another one, so it asks none whether its data are the latest. */
+    default void restartedAlone() {}
 
     /** Whether this node started without a part of its data. Called once. */
     default boolean startedBehind() {

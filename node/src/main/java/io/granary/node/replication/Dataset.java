@@ -44,7 +44,6 @@ public final class Dataset {
     private volatile @Nullable ReplicationPoint begunAt;
     /** Whether a replica may have more than the files of this primary. Until that is decided, the data keep the epoch of the files. */
     private volatile boolean behind;
-    private volatile boolean startedAlone;
 
     Dataset(
             Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, HistoryIds ids,
@@ -89,11 +88,14 @@ public final class Dataset {
         return ids.epochOf(id, offset);
     }
 
-    /** Whether a history has gone on beyond the file that this primary continues, although no other node has confirmed that file. */
-    public boolean passesFile(String id, long offset) {
-        ReplicationPoint file = begunAt;
-        return startedAlone && file != null && history.ids().endOf(file.id()) == file.offset() + 1 && offset > file.offset()
-                && epochOf(id, offset) >= epochOf(file.id(), file.offset());
+    /** The branch of this node's history; empty for none. See {@link HistoryIds}. */
+    public String branch() {
+        return ids.branch();
+    }
+
+    /** Whether this replica has data of its shard, and a write quorum promises that they are not lost. */
+    boolean hasPromisedData() {
+        return condition.writeQuorum() && history.hasHistory() && ids.isOfShard(history.ids().id());
     }
 
     ReplicationLog history() {
@@ -164,6 +166,7 @@ public final class Dataset {
             history.follow();
         }
         begunAt = null;
+        ids.followBranch();
         synced = history.hasHistory();
         return unchanged;
     }
@@ -294,9 +297,9 @@ public final class Dataset {
         }
     }
 
-    /** This node has known no other one at its start. */
-    public void startedAlone() {
-        startedAlone = true;
+    /** This node has restarted, and knows no other one. To be called before its files are loaded. */
+    public void restartedAlone() {
+        ids.beginBranch();
     }
 
     /** The files of this node may lack writes. To be called before they are loaded. */

@@ -53,12 +53,13 @@ public final class Handshake {
      * @param announcedHost the host that INFO and ROLE of the primary show, or empty
      * @param identity the replica's node ID, a colon and the ID of its session; empty outside a cluster
      * @param databases how many databases of the cluster the replica has; 1 outside a cluster
+     * @param keepsData whether a full sync must not replace writes that the primary has forgotten
      */
-    public record Introduction(Login login, int port, String announcedHost, String identity, int databases) {
+    public record Introduction(Login login, int port, String announcedHost, String identity, int databases, boolean keepsData) {
 
         /** Outside a cluster. */
         public Introduction(Login login, int port, String announcedHost) {
-            this(login, port, announcedHost, "", 1);
+            this(login, port, announcedHost, "", 1, false);
         }
     }
 
@@ -173,6 +174,9 @@ public final class Handshake {
         List<String> words = new ArrayList<>(List.of("REPLCONF", "capa", "databases:" + introduction.databases()));
         if (!introduction.identity().isEmpty()) {
             words.addAll(List.of("capa", "node:" + introduction.identity()));
+        }
+        if (introduction.keepsData()) {
+            words.addAll(List.of("capa", "keeps-data"));
         }
         ask(requests, Question.CAPA, RequestEncoder.encode(words.toArray(String[]::new)));
         if (nodeId != null) {

@@ -12,14 +12,19 @@ import org.jspecify.annotations.Nullable;
  * began. The ID is stored and sent with the data, so this needs no format of its own.
  *
  * <pre>
- * 14 digits   random
+ * 14 digits   random; in a branch: the mark b0a, 5 digits that name the branch, and 6 random ones
  *  6 digits   the beginning of the shard ID, because the epochs of other shards and clusters mean nothing here
  *  8 digits   the config epoch of the primary
  * 12 digits   the lowest 48 bits of the offset
  * </pre>
+ *
+ * <p>A node that restarts without knowing another one cannot ask whether its folder is the latest. So its history is a new <em>branch</em>,
+ * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
  */
 public final class HistoryIds implements Supplier<String> {
 
+    private static final String BRANCH_MARK = "b0a";
+    private static final int BRANCH_DIGITS = 8;
     private static final int SHARD_AT = 14;
     private static final int EPOCH_AT = 20;
     private static final int OFFSET_AT = 28;
@@ -29,14 +34,47 @@ public final class HistoryIds implements Supplier<String> {
 
     private final Supplier<String> names;
     private final Supplier<@Nullable NodeView> myself;
+    private final Supplier<String> present;
+    /** The branch that this process has begun; empty if there is none, or once the node has become a replica. */
+    private volatile String ownBranch = "";
 
     /**
      * @param names 40 random hexadecimal digits each
      * @param myself this node; null outside a cluster
+     * @param present the present ID of this node's history
      */
-    public HistoryIds(Supplier<String> names, Supplier<@Nullable NodeView> myself) {
+    public HistoryIds(Supplier<String> names, Supplier<@Nullable NodeView> myself, Supplier<String> present) {
         this.names = names;
         this.myself = myself;
+        this.present = present;
+    }
+
+    /** The next IDs name a new branch. */
+    void beginBranch() {
+        ownBranch = BRANCH_MARK + names.get().substring(BRANCH_MARK.length(), BRANCH_DIGITS);
+    }
+
+    /** The next IDs name the branch of the history that this node follows. */
+    void followBranch() {
+        ownBranch = "";
+    }
+
+    /** The branch of the next IDs; empty for none. */
+    String branch() {
+        String own = ownBranch;
+        return own.isEmpty() ? branchOf(present.get()) : own;
+    }
+
+    /** The branch that an ID names; empty for none. */
+    public static String branchOf(String id) {
+        return id.length() == DIGITS && id.startsWith(BRANCH_MARK) ? id.substring(0, BRANCH_DIGITS) : "";
+    }
+
+    /** Whether a primary of this node's shard has made the ID. */
+    boolean isOfShard(String id) {
+        NodeView me = myself.get();
+        return me != null && id.length() == DIGITS && id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
+                && id.chars().allMatch(HexFormat::isHexDigit);
     }
 
     /** A name of 40 digits that are all random. */
@@ -49,9 +87,7 @@ public final class HistoryIds implements Supplier<String> {
      * at which the history began: a replica gets the new ID at once, but may still lack writes of the former primary.
      */
     public long epochOf(@Nullable String id, long offset) {
-        NodeView me = myself.get();
-        if (me == null || id == null || id.length() != DIGITS || !id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
-                || !id.chars().allMatch(HexFormat::isHexDigit)) {
+        if (id == null || !isOfShard(id)) {
             return NO_EPOCH;
         }
         long since = offset - HexFormat.fromHexDigitsToLong(id, OFFSET_AT, DIGITS);
@@ -73,7 +109,10 @@ public final class HistoryIds implements Supplier<String> {
     /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */
     String from(long offset, long epoch) {
         NodeView me = myself.get();
-        String name = names.get();
+        String random = names.get();
+        // without a branch, the random digits must not look like one
+        String start = branch().isEmpty() && random.startsWith(BRANCH_MARK) ? "0" : branch();
+        String name = start + random.substring(start.length());
         HexFormat hex = HexFormat.of();
         return me == null || epoch == NO_EPOCH || epoch > EPOCH_MAX ? name
                 : name.substring(0, SHARD_AT) + me.shard().substring(0, EPOCH_AT - SHARD_AT) + hex.toHexDigits(epoch, OFFSET_AT - EPOCH_AT)

@@ -61,13 +61,13 @@ final class PrimarySettings {
      *
      * @param session a random ID that stays the same while this process follows the same primary
      */
-    Handshake.Introduction introduction(String session) {
+    Handshake.Introduction introduction(String session, boolean keepsData) {
         int own = encrypted.value() && tlsPort.value() != 0 ? tlsPort.intValue() : port.intValue();
         int shown = announcedPort.value() != 0 ? announcedPort.intValue() : own;
         String node = nodeId.get();
         return new Handshake.Introduction(
                 new Login(user.raw(), password.raw()), shown, announcedHost.value(), node.isEmpty() ? "" : node + ":" + session,
-                node.isEmpty() ? 1 : databases.intValue());
+                node.isEmpty() ? 1 : databases.intValue(), keepsData);
     }
 
     String nodeId() {

@@ -177,7 +177,7 @@ final class ReplicationClient implements LinkOwner {
                 over.complete(null);
                 return;
             }
-            Handshake handshake = new Handshake(settings.introduction(session), wish(), nodeId);
+            Handshake handshake = new Handshake(settings.introduction(session, dataset.hasPromisedData()), wish(), nodeId);
             next = new PrimaryLink(this, connector, handshake, replication.clock(), settings::timeoutMs);
             link = next;
         }

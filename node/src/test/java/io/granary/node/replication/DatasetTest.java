@@ -39,7 +39,7 @@ class DatasetTest {
     private int names;
     /** Null outside a cluster. */
     private NodeView myself;
-    private final HistoryIds ids = new HistoryIds(this::name, () -> myself);
+    private final HistoryIds ids = new HistoryIds(this::name, () -> myself, () -> history.ids().id());
     private final Dataset dataset =
             new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent(),
                     TestFaults.threads()), ids, Clock.SYSTEM, NodeLog.silent());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -13,7 +14,9 @@ class HistoryIdsTest {
 
     private static final String NAME = "0123456789".repeat(4);
 
-    private final HistoryIds ids = new HistoryIds(() -> NAME, () -> primary("a", 7));
+    private String random = NAME;
+    private String present = NAME;
+    private final HistoryIds ids = new HistoryIds(() -> random, () -> primary("a", 7), () -> present);
 
     /** A node of the shard whose ID repeats this digit. */
     static NodeView primary(String shard, long configEpoch) {
@@ -43,9 +46,31 @@ class HistoryIdsTest {
     void otherIdsHaveNoEpoch() {
         assertThat(ids.from(0, NO_EPOCH)).isEqualTo(NAME);
         assertThat(ids.from(0, 1L << 32)).isEqualTo(NAME);
-        assertThat(new HistoryIds(() -> NAME, () -> null).get()).isEqualTo(NAME);
+        assertThat(new HistoryIds(() -> NAME, () -> null, () -> NAME).get()).isEqualTo(NAME);
         assertThat(ids.epochOf(NAME, 1)).isEqualTo(NO_EPOCH);
         assertThat(ids.epochOf(null, 1)).isEqualTo(NO_EPOCH);
-        assertThat(ids.epochOf(new HistoryIds(() -> NAME, () -> primary("b", 7)).get(), 1)).isEqualTo(NO_EPOCH);
+        assertThat(ids.epochOf(new HistoryIds(() -> NAME, () -> primary("b", 7), () -> NAME).get(), 1)).isEqualTo(NO_EPOCH);
+    }
+
+    @Test
+    void eachLaterIdNamesTheBranch() {
+        ids.beginBranch();
+        present = ids.from(10, 7);
+        String branch = HistoryIds.branchOf(present);
+        ids.followBranch();
+        random = "f".repeat(40);
+
+        assertThat(branch).isNotEmpty();
+        assertThat(ids.epochOf(present, 10)).isEqualTo(7);
+        assertThat(List.of(ids.get(), ids.from(20, 8), ids.from(20, NO_EPOCH))).map(HistoryIds::branchOf).containsOnly(branch);
+        ids.beginBranch();
+        assertThat(HistoryIds.branchOf(ids.get())).isNotEmpty().isNotEqualTo(branch);
+    }
+
+    @Test
+    void randomDigitsNameNoBranch() {
+        random = "b0a" + NAME.substring(3);
+
+        assertThat(HistoryIds.branchOf(ids.get())).isEmpty();
     }
 }

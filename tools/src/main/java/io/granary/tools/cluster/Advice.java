@@ -112,9 +112,9 @@ final class Advice {
                 (node, command) -> survey.caller().command("call", replica.address(), command + " --only-node " + node.address());
         String meet = Stream.of(Formation.meet(replica.address(), replica.self().busPort())).map(String::valueOf)
                 .collect(Collectors.joining(" "));
-        return "If you have removed " + replica.address() + ", stop it. Otherwise its primary has started from an older folder. "
+        return "If you have removed " + replica.address() + ", stop it. Otherwise a node of its shard has started from an older folder. "
                 + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and " + call.apply(primary, meet)
-                + ". To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and " + survey.caller().program()
+                + ", and check again. To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and " + survey.caller().program()
                 + " add-node " + replica.address() + " " + primary.address() + " --replica" + survey.caller().options();
     }
 

@@ -10,10 +10,12 @@ import io.granary.node.trial.FolderCopy;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
 /** A primary returns with a folder from the time when it was alone. So no node can tell it that it has a replica with later writes. */
@@ -21,34 +23,57 @@ import org.junit.jupiter.api.Tag;
 class ForgottenReplicaTest extends WithOperator {
 
     private static final Pattern COMMAND = Pattern.compile("granary (call .*? --only-node [\\d.:]+\\d|add-node .*? --replica)");
+    /** A node with this value has a higher offset than one without it. */
+    private static final String LONG_VALUE = "v".repeat(10_000);
 
     private Site site;
     private SimulatedServer primary;
     private SimulatedServer replica;
     private FolderCopy alone;
 
-    @BeforeEach
-    void form() throws IOException {
-        site = formed(Setting.PROMISE_ON_DISK, 1, 0);
+    private void form(Setting setting) throws IOException {
+        site = formed(setting, 1, 0);
         primary = site.servers().getFirst();
         Site.call(primary.port(), "SET", "key", "old");
         primary.terminate();
         alone = primary.copyFolder();
         primary.start();
-        replica = site.newServer("", Site.OLD_PASSWORD);
-        granary(0, "add-node " + replica.address() + " " + primary.address() + " --replica");
-        Site.call(primary.port(), "SET", "key", "new");
-        await().until(() -> valueAtReplica().equals("new"));
+        replica = addReplica();
+        if (!setting.hasSwitch()) {
+            granary(0, "promise " + primary.address() + " on");
+        }
+        write("new");
+        await().until(() -> valueAt(replica).equals("new"));
         // until then the replica would meet its primary again
         Pause.ms(3L * NODE_TIMEOUT_MS);
+    }
+
+    private SimulatedServer addReplica() throws IOException {
+        SimulatedServer added = site.newServer("", Site.OLD_PASSWORD);
+        granary(0, "add-node " + added.address() + " " + primary.address() + " --replica");
+        return added;
+    }
+
+    private void formAndSetBack() throws IOException {
+        form(Setting.PROMISE_ON_DISK);
+        setBack();
     }
 
     private void setBack() throws IOException {
         primary.kill(true);
         alone.restore();
         primary.start();
+        assertReplicaKeepsItsWrites();
+    }
+
+    private void restart() throws IOException {
+        primary.terminate();
+        primary.start();
+    }
+
+    private void assertReplicaKeepsItsWrites() throws IOException {
         Pause.ms(10L * NODE_TIMEOUT_MS);
-        assertThat(valueAtReplica()).isEqualTo("new");
+        assertThat(valueAt(replica)).isEqualTo("new");
     }
 
     @AfterEach
@@ -58,53 +83,151 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theOperatorKeepsTheWritesOfTheReplica() throws IOException {
-        setBack();
+        formAndSetBack();
         keepReplica();
     }
 
     @Simulated
     void theOperatorKeepsTheFolderOfThePrimary() throws IOException {
-        setBack();
+        formAndSetBack();
         keepPrimary();
     }
 
     @Simulated
     void theWritesStayIfTheNodesMeetAgain() throws IOException {
-        setBack();
+        formAndSetBack();
+        write("forked");
         meet();
-        keepReplica();
+        promoteReplica();
+        giveUpTheWritesOfTheFormerPrimary();
     }
 
     @Simulated
     void theOperatorKeepsTheFolderAfterTheNodesHaveMetAgain() throws IOException {
-        setBack();
+        formAndSetBack();
         meet();
         keepPrimary();
+    }
+
+    @Simulated
+    void theWritesStayIfThePrimaryRestartsWithAHigherOffset() throws IOException {
+        formAndSetBack();
+        write(LONG_VALUE);
+        meet();
+
+        restart();
+
+        assertReplicaKeepsItsWrites();
+        promoteReplica();
+        giveUpTheWritesOfTheFormerPrimary();
+    }
+
+    /** The replica has the higher offset, so it takes over. */
+    @Simulated
+    void theWritesOfBothNodesStayIfThePrimaryRestartsWithALowerOffset() throws IOException {
+        form(Setting.PROMISE_ON_DISK);
+        Site.call(primary.port(), "SET", "other", LONG_VALUE);
+        setBack();
+        write("forked");
+        meet();
+
+        restart();
+
+        assertReplicaKeepsItsWrites();
+        assertThat(valueAt(primary)).isEqualTo("forked");
+        giveUpTheWritesOfTheFormerPrimary();
+    }
+
+    @Simulated
+    void theWritesStayIfAnotherReplicaReplacesThePrimary() throws IOException {
+        formAndSetBack();
+        write(LONG_VALUE);
+        SimulatedServer successor = addReplica();
+        meet();
+
+        Site.call(successor.port(), "CLUSTER", "FAILOVER");
+
+        awaitReplicaOf(successor, primary);
+        assertReplicaKeepsItsWrites();
+    }
+
+    @Simulated
+    void theWritesStayIfTheFolderIsOlderThanThePromise() throws IOException {
+        form(Setting.SYNCED);
+        setBack();
+        keepReplica();
+    }
+
+    @Simulated
+    void theWritesStayIfTheFolderHasNoData() throws IOException {
+        form(Setting.PROMISE);
+        primary.kill(true);
+        alone.restore();
+        Files.deleteIfExists(primary.folder().resolve("dump.rdb"));
+        primary.start();
+
+        meet();
+
+        keepReplica();
+    }
+
+    @Simulated
+    void theWritesStayIfTheFolderIsOlderThanTheCluster() throws IOException {
+        site = new Site(folders, Setting.PROMISE_ON_DISK, NODE_TIMEOUT_MS, 1, 1, List.of());
+        Map<SimulatedServer, FolderCopy> first = new HashMap<>();
+        for (SimulatedServer server : site.servers()) {
+            server.terminate();
+            first.put(server, server.copyFolder());
+            server.start();
+        }
+        site.form();
+        primary = site.servers().getFirst();
+        replica = site.servers().getLast();
+        alone = first.get(primary);
+        write("new");
+        Pause.ms(3L * NODE_TIMEOUT_MS);
+        setBack();
+
+        meet();
+
+        promoteReplica();
+        giveUpTheWritesOfTheFormerPrimary();
     }
 
     /** Nodes with seeds do so by themselves. */
     private void meet() throws IOException {
         Site.call(primary.port(), "CLUSTER", "MEET", "127.0.0.1", replica.port());
-        Pause.ms(10L * NODE_TIMEOUT_MS);
-        assertThat(primary.view().nodes()).hasSize(2);
-        assertThat(valueAtReplica()).isEqualTo("new");
+        assertReplicaKeepsItsWrites();
+        assertThat(primary.view().nodes()).anyMatch(node -> node.id().equals(replica.view().myself().id()));
+    }
+
+    private void giveUpTheWritesOfTheFormerPrimary() throws IOException {
+        assertReplicaKeepsItsWrites();
+        advice(primary).subList(2, 4).forEach(command -> granary(0, command));
+        awaitReplicaOf(replica, primary);
+        assertThat(valueAt(primary)).isEqualTo("new");
+    }
+
+    private void promoteReplica() {
+        advice(replica).subList(0, 2).forEach(command -> granary(0, command));
     }
 
     private void keepReplica() throws IOException {
-        advice().subList(0, 2).forEach(command -> granary(0, command));
+        promoteReplica();
         awaitReplicaOf(replica, primary);
         assertThat(Site.call(replica.port(), "GET", "key").text()).isEqualTo("new");
     }
 
     private void keepPrimary() throws IOException {
-        advice().subList(2, 4).forEach(command -> granary(0, command));
+        advice(replica).subList(2, 4).forEach(command -> granary(0, command));
         awaitReplicaOf(primary, replica);
-        assertThat(valueAtReplica()).isEqualTo("old");
+        assertThat(valueAt(replica)).isEqualTo("old");
     }
 
     /** After two rewrites and restarts, only the file of the primary names the history of the replica. */
     @Simulated
     void aRemovedReplicaWithoutLaterWritesIsNotRefused() throws IOException {
+        form(Setting.PROMISE_ON_DISK);
         String id = Site.call(replica.port(), "CLUSTER", "MYID").text();
         primary.host().cutTowards(replica.host());
         replica.host().cutTowards(primary.host());
@@ -113,15 +236,14 @@ class ForgottenReplicaTest extends WithOperator {
             write("newer");
             Site.call(primary.port(), "BGREWRITEAOF");
             await().until(() -> Site.call(primary.port(), "INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
-            primary.terminate();
-            primary.start();
+            restart();
         }
 
         write("newest");
         primary.host().healTowards(replica.host());
         replica.host().healTowards(primary.host());
 
-        await().until(() -> valueAtReplica().equals("newest"));
+        await().until(() -> valueAt(replica).equals("newest"));
         assertThat(primary.view().nodes()).hasSize(1);
     }
 
@@ -129,8 +251,9 @@ class ForgottenReplicaTest extends WithOperator {
         await().ignoreExceptions().until(() -> Site.call(primary.port(), "SET", "key", value).text().equals("OK"));
     }
 
-    private List<String> advice() {
-        String line = granary(3, "status " + replica.address()).out().lines().findFirst().orElseThrow();
+    private List<String> advice(SimulatedServer refused) {
+        String line = granary(3, "status " + refused.address()).out().lines().filter(each -> each.contains("To keep the data"))
+                .findFirst().orElseThrow();
         List<String> commands = COMMAND.matcher(line).results().map(found -> found.group(1)).toList();
         assertThat(commands).as(line).hasSize(4);
         return commands;
@@ -141,8 +264,8 @@ class ForgottenReplicaTest extends WithOperator {
                 && Site.call(follower.port(), "INFO", "replication").text().contains("master_link_status:up"));
     }
 
-    private String valueAtReplica() throws IOException {
-        try (Connection client = Connection.raw(replica.port())) {
+    private static String valueAt(SimulatedServer node) throws IOException {
+        try (Connection client = Connection.raw(node.port())) {
             client.ask("AUTH", Site.OLD_PASSWORD);
             client.ask("READONLY");
             return client.ask("GET", "key").text();

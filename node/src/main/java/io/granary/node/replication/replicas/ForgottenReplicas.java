@@ -1,18 +1,20 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.WriteQuorum;
-import io.granary.node.condition.NodeCondition;
 import io.granary.node.replication.Dataset;
+import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.slots.command.CommandException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Protects the data of a replica whose primary has forgotten it. A primary that starts waits for the nodes of its shard that it knows or
  * hears of. But its folder may be older than all other nodes of its cluster. It then serves at once, and a full sync would replace the only
  * copy of the later writes.
+ *
+ * <p>The replica says whether its data are promised, because the folder of the primary may be older than the promise, too.
  */
 public final class ForgottenReplicas {
 
@@ -21,26 +23,29 @@ public final class ForgottenReplicas {
 
     private final ReplicationLog history;
     private final Dataset dataset;
-    private final NodeCondition condition;
-    private final Supplier<ClusterView> view;
+    private final Supplier<@Nullable ClusterView> view;
 
-    /** @param view asked only with a write quorum, which needs cluster mode */
-    public ForgottenReplicas(Replicas replicas, Dataset dataset, NodeCondition condition, Supplier<ClusterView> view) {
+    /** @param view null outside a cluster */
+    public ForgottenReplicas(Replicas replicas, Dataset dataset, Supplier<@Nullable ClusterView> view) {
         this.history = replicas.history();
         this.dataset = dataset;
-        this.condition = condition;
         this.view = view;
     }
 
     /**
-     * Refuses a node with writes of this shard that this primary lacks, if the node is unknown, or this primary has started alone. In other
-     * cases an election or the wait of the start has given these writes up. An operator promotes a refused node, or resets it.
+     * Refuses a node with writes that this primary lacks, if the node is unknown, or its history is another {@link HistoryIds branch}. In
+     * other cases an election or the wait of a start has given these writes up. An operator promotes a refused node, or resets it.
      */
     void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
         WriteQuorum.Follower replica = terms.identity();
-        if (replica != null && condition.writeQuorum() && dataset.epochOf(historyId, next - 1) != ReplicationStatus.NO_EPOCH
-                && !history.ids().includes(historyId, next)
-                && (view.get().node(replica.node()) == null || dataset.passesFile(historyId, next - 1))) {
+        ClusterView cluster = view.get();
+        // up to offset 1, the replica has no write, or has found its data to be wrong
+        if (replica == null || cluster == null || !terms.keepsData() || next <= 1 || history.ids().includes(historyId, next)) {
+            return;
+        }
+        // a new primary without slots has no data, and its replica has only pings
+        boolean compared = !dataset.branch().isEmpty() || !cluster.slotsOf(cluster.myself()).isEmpty();
+        if (cluster.node(replica.node()) == null || compared && !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
             throw new CommandException("NOMASTERLINK " + REFUSAL);
         }
     }

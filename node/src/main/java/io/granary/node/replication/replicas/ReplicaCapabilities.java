@@ -24,6 +24,7 @@ final class ReplicaCapabilities {
     private volatile int port;
     private boolean endMark;
     private boolean renames;
+    private boolean keepsData;
     private boolean snapshotOnly;
     private boolean filtered;
     private boolean backup;
@@ -65,10 +66,16 @@ final class ReplicaCapabilities {
         return renames;
     }
 
+    /** Whether the replica has a write quorum, and data of its shard: {@code capa keeps-data}. */
+    boolean keepsData() {
+        return keepsData;
+    }
+
     /** Notes a capability of the replica. Unknown capabilities are ignored. */
     void capability(String name) {
         endMark |= name.equalsIgnoreCase("eof");
         renames |= name.equalsIgnoreCase("psync2");
+        keepsData |= name.equalsIgnoreCase("keeps-data");
         hidesImports |= name.equalsIgnoreCase("setslot");
         movesSlots |= hidesImports;
         if (name.matches(LEVEL + "[0-9]{1,4}")) {
