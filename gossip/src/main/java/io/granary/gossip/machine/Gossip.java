@@ -121,6 +121,16 @@ public final class Gossip {
         return loaded != null;
     }
 
+    /** Whether this node has come from another shard, and may still have the data of that shard. */
+    public boolean isNewcomer() {
+        return state.data.newcomer;
+    }
+
+    /** Whether this node knows no other one, or all of them have failed. */
+    public boolean isAlone() {
+        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing());
+    }
+
     private Gossip(Node myself, NodesFile.@Nullable Loaded loaded, GossipSettings settings, RandomGenerator random) {
         this.loaded = loaded;
         this.state = new ClusterState(settings, random, myself);

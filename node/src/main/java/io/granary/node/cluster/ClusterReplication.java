@@ -293,10 +293,15 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void serveBehind() {
+    public void newcomer(boolean on) {
+        replication.dataset().newcomer(on);
+    }
+
+    @Override
+    public void serveBehind(boolean alone) {
         obsolete.confirmed();
         roles.execute(() -> {
-            replication.dataset().serveBehind();
+            replication.dataset().serveBehind(alone);
             replicas.refuseSyncs(Refused.NONE);
         });
     }

@@ -433,6 +433,7 @@ public final class GossipDriver {
             if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
                 hindrances = machine.hindrances();
             }
+            replication.newcomer(machine.isNewcomer());
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
         }
@@ -507,7 +508,7 @@ public final class GossipDriver {
             case Output.ResumeWrites _ -> replication.resumeWrites();
             case Output.AwaitOffset(long offset) -> awaitOffset(offset);
             case Output.Lease(long untilMs) -> lease(untilMs);
-            case Output.ServeBehind _ -> replication.serveBehind();
+            case Output.ServeBehind _ -> replication.serveBehind(machine != null && machine.isAlone());
             case Output.Answer answer -> Objects.requireNonNull(questions.remove(answer.number())).complete(answer);
             case Output.Log(Output.Level level, String text) -> write(level, text);
         }

@@ -44,6 +44,7 @@ public final class Dataset {
     private volatile @Nullable ReplicationPoint begunAt;
     /** Whether a replica may have more than the files of this primary. Until that is decided, the data keep the epoch of the files. */
     private volatile boolean behind;
+    private volatile boolean newcomer;
 
     Dataset(
             Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, HistoryIds ids,
@@ -93,9 +94,14 @@ public final class Dataset {
         return ids.branch();
     }
 
-    /** Whether this replica has data of its shard, and a write quorum promises that they are not lost. */
+    /** Sets whether the data may be those of another shard. The shard ID does not tell, because a replica takes that of its primary. */
+    public void newcomer(boolean on) {
+        newcomer = on;
+    }
+
+    /** Whether this replica has keys of its shard, and a write quorum promises that they are not lost. */
     boolean hasPromisedData() {
-        return condition.writeQuorum() && history.hasHistory() && ids.isOfShard(history.ids().id());
+        return condition.writeQuorum() && !newcomer && files.claim(history.offset()) > ObsoleteFiles.CLAIM && keyspace.size() > 0;
     }
 
     ReplicationLog history() {
@@ -310,9 +316,12 @@ public final class Dataset {
     /**
      * No replica has more, so this primary serves its files. They may be older than its election. Its writes have to count as later than
      * those of its predecessor. To be called before any replica may sync.
+     *
+     * @param alone whether no other node could be asked
      */
-    public void serveBehind() {
-        if (!behind) {
+    public void serveBehind(boolean alone) {
+        boolean branches = alone && ids.beginBranch();
+        if (!behind && !branches) {
             return;
         }
         keyspace.lockAll();

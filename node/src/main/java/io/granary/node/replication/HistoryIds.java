@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * 12 digits   the lowest 48 bits of the offset
  * </pre>
  *
- * <p>A node that restarts without knowing another one cannot ask whether its folder is the latest. So its history is a new <em>branch</em>,
+ * <p>A node that restarts and reaches no other one cannot ask whether its folder is the latest. So its history is a new <em>branch</em>,
  * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
  */
 public final class HistoryIds implements Supplier<String> {
@@ -49,9 +49,13 @@ public final class HistoryIds implements Supplier<String> {
         this.present = present;
     }
 
-    /** The next IDs name a new branch. */
-    void beginBranch() {
+    /** The next IDs name a new branch. Returns false if this process has begun one already. */
+    boolean beginBranch() {
+        if (!ownBranch.isEmpty()) {
+            return false;
+        }
         ownBranch = BRANCH_MARK + names.get().substring(BRANCH_MARK.length(), BRANCH_DIGITS);
+        return true;
     }
 
     /** The next IDs name the branch of the history that this node follows. */
@@ -70,13 +74,6 @@ public final class HistoryIds implements Supplier<String> {
         return id.length() == DIGITS && id.startsWith(BRANCH_MARK) ? id.substring(0, BRANCH_DIGITS) : "";
     }
 
-    /** Whether a primary of this node's shard has made the ID. */
-    boolean isOfShard(String id) {
-        NodeView me = myself.get();
-        return me != null && id.length() == DIGITS && id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
-                && id.chars().allMatch(HexFormat::isHexDigit);
-    }
-
     /** A name of 40 digits that are all random. */
     public String randomName() {
         return names.get();
@@ -87,7 +84,9 @@ public final class HistoryIds implements Supplier<String> {
      * at which the history began: a replica gets the new ID at once, but may still lack writes of the former primary.
      */
     public long epochOf(@Nullable String id, long offset) {
-        if (id == null || !isOfShard(id)) {
+        NodeView me = myself.get();
+        if (me == null || id == null || id.length() != DIGITS || !id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
+                || !id.chars().allMatch(HexFormat::isHexDigit)) {
             return NO_EPOCH;
         }
         long since = offset - HexFormat.fromHexDigitsToLong(id, OFFSET_AT, DIGITS);

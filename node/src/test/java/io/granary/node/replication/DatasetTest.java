@@ -178,7 +178,7 @@ class DatasetTest {
         dataset.replay(FILE.id(), file.offset());
         dataset.restore(file, false);
         assertThat(epoch()).isEqualTo(3);
-        dataset.serveBehind();
+        dataset.serveBehind(false);
         assertThat(epoch()).isEqualTo(7);
         assertThat(history.ids().previousId()).isEqualTo(file.id());
         assertThat(history.ids().continues(FILE.id(), file.offset() + 1)).isTrue();

@@ -114,8 +114,9 @@ final class Advice {
                 .collect(Collectors.joining(" "));
         return "If you have removed " + replica.address() + ", stop it. Otherwise a node of its shard has started from an older folder. "
                 + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and " + call.apply(primary, meet)
-                + ", and check again. To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and " + survey.caller().program()
-                + " add-node " + replica.address() + " " + primary.address() + " --replica" + survey.caller().options();
+                + ", and check again. To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and "
+                + survey.caller().program() + " add-node " + replica.address() + " " + primary.address() + " --replica"
+                + survey.caller().options();
     }
 
     /** While a disk hangs, its node casts no vote, cannot take over, and reports its last error although that may have passed. */

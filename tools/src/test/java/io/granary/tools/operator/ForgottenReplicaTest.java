@@ -11,9 +11,7 @@ import io.granary.slots.kit.Connection;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -42,10 +40,7 @@ class ForgottenReplicaTest extends WithOperator {
         if (!setting.hasSwitch()) {
             granary(0, "promise " + primary.address() + " on");
         }
-        write("new");
-        await().until(() -> valueAt(replica).equals("new"));
-        // until then the replica would meet its primary again
-        Pause.ms(3L * NODE_TIMEOUT_MS);
+        writeLater();
     }
 
     private SimulatedServer addReplica() throws IOException {
@@ -173,25 +168,82 @@ class ForgottenReplicaTest extends WithOperator {
 
     @Simulated
     void theWritesStayIfTheFolderIsOlderThanTheCluster() throws IOException {
-        site = new Site(folders, Setting.PROMISE_ON_DISK, NODE_TIMEOUT_MS, 1, 1, List.of());
-        Map<SimulatedServer, FolderCopy> first = new HashMap<>();
-        for (SimulatedServer server : site.servers()) {
-            server.terminate();
-            first.put(server, server.copyFolder());
-            server.start();
-        }
-        site.form();
-        primary = site.servers().getFirst();
-        replica = site.servers().getLast();
-        alone = first.get(primary);
-        write("new");
-        Pause.ms(3L * NODE_TIMEOUT_MS);
+        formFromBlankFolders(Setting.PROMISE_ON_DISK, false);
         setBack();
 
         meet();
 
-        promoteReplica();
-        giveUpTheWritesOfTheFormerPrimary();
+        keepReplica();
+    }
+
+    @Simulated
+    void theWritesStayIfTheFolderNamesAnotherShard() throws IOException {
+        formFromBlankFolders(Setting.PROMISE_ON_DISK, true);
+
+        setBack();
+
+        meet();
+    }
+
+    /** No file of this primary names a history. */
+    @Simulated
+    void theWritesStayIfAPrimaryWithoutDataAndSlotsRestarts() throws IOException {
+        formFromBlankFolders(Setting.PROMISE, false);
+        setBack();
+        meet();
+
+        restart();
+
+        assertReplicaKeepsItsWrites();
+    }
+
+    @Simulated
+    void theWritesStayIfTheFolderKnowsOnlyARemovedNode() throws IOException {
+        site = formed(Setting.PROMISE_ON_DISK, 1, 1);
+        primary = site.servers().getFirst();
+        SimulatedServer removed = site.servers().getLast();
+        String id = removed.view().myself().id().hex();
+        write("old");
+        primary.terminate();
+        alone = primary.copyFolder();
+        primary.start();
+        write("older");
+        replica = addReplica();
+        removed.terminate();
+        Site.call(primary.port(), "CLUSTER", "FORGET", id);
+        Site.call(replica.port(), "CLUSTER", "FORGET", id);
+        writeLater();
+        primary.kill(true);
+        alone.restore();
+        primary.start();
+
+        Site.call(primary.port(), "CLUSTER", "FORGET", id);
+
+        write(LONG_VALUE);
+        meet();
+    }
+
+    /** @param failover whether the node that is set back has begun as the replica */
+    private void formFromBlankFolders(Setting setting, boolean failover) throws IOException {
+        site = new Site(folders, setting, NODE_TIMEOUT_MS, 1, 1, List.of());
+        List<SimulatedServer> nodes = failover ? site.servers().reversed() : site.servers();
+        primary = nodes.getFirst();
+        replica = nodes.getLast();
+        primary.terminate();
+        alone = primary.copyFolder();
+        primary.start();
+        site.form();
+        if (failover) {
+            granary(0, "failover " + primary.address());
+        }
+        writeLater();
+    }
+
+    private void writeLater() {
+        write("new");
+        await().ignoreExceptions().until(() -> valueAt(replica).equals("new"));
+        // until then the replica would meet its primary again
+        Pause.ms(3L * NODE_TIMEOUT_MS);
     }
 
     /** Nodes with seeds do so by themselves. */

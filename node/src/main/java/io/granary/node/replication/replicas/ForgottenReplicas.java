@@ -39,13 +39,13 @@ public final class ForgottenReplicas {
     void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
         WriteQuorum.Follower replica = terms.identity();
         ClusterView cluster = view.get();
-        // up to offset 1, the replica has no write, or has found its data to be wrong
-        if (replica == null || cluster == null || !terms.keepsData() || next <= 1 || history.ids().includes(historyId, next)) {
+        // a replica that asks for a full sync has found its data to be wrong
+        if (replica == null || cluster == null || !terms.keepsData() || next < 0 || history.ids().includes(historyId, next)) {
             return;
         }
-        // a new primary without slots has no data, and its replica has only pings
-        boolean compared = !dataset.branch().isEmpty() || !cluster.slotsOf(cluster.myself()).isEmpty();
-        if (cluster.node(replica.node()) == null || compared && !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
+        // such a primary has waited for no replica at its start, and has no file that could name its branch
+        boolean blank = !history.hasHistory() && cluster.slotsOf(cluster.myself()).isEmpty();
+        if (blank || cluster.node(replica.node()) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
             throw new CommandException("NOMASTERLINK " + REFUSAL);
         }
     }

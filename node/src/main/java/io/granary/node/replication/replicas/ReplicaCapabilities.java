@@ -66,7 +66,7 @@ final class ReplicaCapabilities {
         return renames;
     }
 
-    /** Whether the replica has a write quorum, and data of its shard: {@code capa keeps-data}. */
+    /** Whether the replica has a write quorum, and keys of its shard: {@code capa keeps-data}. */
     boolean keepsData() {
         return keepsData;
     }
