@@ -176,6 +176,10 @@ public final class Membership {
         state.learned(false);
         if (node.expected != null) {
             links.meet(node, link);
+        } else if (!node.meeting && header.stamp() != null && header.isPrimary() && header.slots().isEmpty()) {
+            // a new node that has begun the meeting may lose its power before it has stored this one
+            node.meeting = true;
+            node.metMs = state.nowMs;
         }
         pinging.announce();
         pinging.grown();

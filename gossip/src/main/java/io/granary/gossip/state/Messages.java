@@ -5,6 +5,7 @@ import io.granary.gossip.BusMessage;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.MessageCounts;
 import io.granary.gossip.MessageType;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
 import io.granary.slots.SlotSet;
@@ -122,8 +123,8 @@ public final class Messages {
     public void answer(Link link, Node asker, BusMessage.Heartbeat ping, int promiseMs) {
         BusHeader.Stamp asked = ping.header().stamp();
         BusHeader header = headers.next();
-        // A new node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
-        boolean provisional = asker.isPrimary() && !asker.isVoter() && !state.out.isStored(asker.storedFrom);
+        // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
+        boolean provisional = !state.out.isStored(asker.storedFrom) && (asker.isPrimary() && !asker.isVoter() || isAloneInFile());
         if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), promiseMs));
         }
@@ -131,6 +132,11 @@ public final class Messages {
                 || ping.describesSender()
                 || ping.gossip().stream().anyMatch(entry -> entry.contestedEpoch() == 0);
         heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofAnswer(ping, false));
+    }
+
+    private boolean isAloneInFile() {
+        return state.nodes().stream()
+                .noneMatch(node -> node != state.myself && !node.is(NodeFlag.HANDSHAKE) && state.out.isStored(node.storedFrom));
     }
 
     public void pong(Link link) {
