@@ -114,7 +114,11 @@ final class Director {
             case LOSSY_LINK -> cluster.machines().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
             case SLOW_THREADS -> cluster.machines().slowThreadsFor(port, random(nodeTimeoutMs));
             case NO_NEW_CONNECTIONS -> cluster.machines().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
-            case REJECTION -> cluster.machines().rejectFor(port, random(2 * nodeTimeoutMs));
+            case REJECTION -> {
+                // the primary would go on without the replica, whose open order then gives these writes up
+                FailoverOrders.awaitEndOfForced();
+                cluster.machines().rejectFor(port, random(2 * nodeTimeoutMs));
+            }
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
