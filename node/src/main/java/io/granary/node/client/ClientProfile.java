@@ -35,8 +35,8 @@ public final class ClientProfile {
     private volatile boolean secured;
     private volatile boolean passedOn;
     private volatile boolean fromOtherMachine;
-    private volatile int queued = -1;
     private volatile int watched;
+    private int queued = -1;
     private long lastActiveMs;
     private @Nullable Command<?> lastCommand;
     private long lastWriteOffset;

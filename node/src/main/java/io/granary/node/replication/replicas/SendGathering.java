@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollChannelOption;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -26,8 +27,8 @@ final class SendGathering {
     private final Runnable look = this::look;
     private final Runnable beforeSleep = this::endBeforeSleep;
     private boolean gathers;
-    /** Whether a check of the time is scheduled. */
-    private boolean looks;
+    /** The next check of the time, while bytes are collected. */
+    private Future<?> nextLook;
     /** Whether the event loop will call this object before it sleeps. */
     private boolean awaitsSleep;
     /** When bytes last left. Collected bytes leave one period later. */
@@ -98,7 +99,6 @@ final class SendGathering {
     }
 
     private void look() {
-        looks = false;
         long now = nanos.getAsLong();
         endIfOver(now);
         lookLater(now);
@@ -119,9 +119,8 @@ final class SendGathering {
     }
 
     private void lookLater(long now) {
-        if (gathers && !looks) {
-            looks = true;
-            channel.eventLoop().schedule(look, leftNanos + PERIOD_NANOS - now, TimeUnit.NANOSECONDS);
+        if (gathers) {
+            nextLook = channel.eventLoop().schedule(look, leftNanos + PERIOD_NANOS - now, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -133,6 +132,8 @@ final class SendGathering {
 
     private void end(long now) {
         gathers = false;
+        // otherwise the check would wake an event loop that has gone to sleep
+        nextLook.cancel(false);
         left(now);
         cork(false);
     }
