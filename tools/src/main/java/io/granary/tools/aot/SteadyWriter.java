@@ -38,9 +38,8 @@ final class SteadyWriter implements AutoCloseable {
             try {
                 writeTo(node);
             } catch (IOException failure) {
-                String[] words = String.valueOf(failure.getMessage()).split(" ", -1);
-                boolean redirected = failure instanceof ErrorReply && words[0].equals("MOVED");
-                node = redirected ? Address.parse(words[2]) : nodes.get(attempt % nodes.size());
+                node = failure instanceof ErrorReply moved && moved.is("MOVED")
+                        ? Address.parse(moved.getMessage().split(" ", -1)[2]) : nodes.get(attempt % nodes.size());
                 LockSupport.parkNanos(PACE_NANOS);
             }
         }

@@ -98,7 +98,7 @@ public final class Arrival {
             connection.call("CLUSTER", "SHARED");
             return true;
         } catch (ErrorReply refused) {
-            if (String.valueOf(refused.getMessage()).startsWith("NOPERM")) {
+            if (refused.is("NOPERM")) {
                 throw refused;
             }
             return false;

@@ -8,6 +8,7 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
@@ -161,8 +162,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         try {
             return destination.database() == 0 || connection.call("SELECT", destination.database()) != null;
         } catch (ErrorReply refused) {
-            // Redis, Valkey and Granary have different texts for a missing database
-            if (!String.valueOf(refused.getMessage()).matches("ERR (DB index|SELECT is not allowed).*")) {
+            if (!refused.says(ErrorText.NO_SUCH_DATABASE)) {
                 throw new IOException("node " + destination.owner().address() + ": " + refused.getMessage(), refused);
             }
             return false;

@@ -152,8 +152,8 @@ final class Outbox implements AutoCloseable {
         int taken = 0;
         for (int i = 0; i < replies.size(); i++) {
             byte[] key = (byte[]) values.get(i)[1];
-            if (replies.get(i) instanceof ErrorFrame(String message) && !isKept(key, message)) {
-                refusals.value(key, message);
+            if (replies.get(i) instanceof ErrorFrame error && !isKept(key, error)) {
+                refusals.value(key, error.message());
                 refused.add(ByteBuffer.wrap(key));
             } else {
                 taken++;
@@ -181,11 +181,11 @@ final class Outbox implements AutoCloseable {
     }
 
     /** Whether an interrupted restoration has written the key. */
-    private boolean isKept(byte[] key, String refusal) throws KeyExistsException {
-        if (!refusal.startsWith("BUSYKEY")) {
+    private boolean isKept(byte[] key, ErrorFrame refusal) throws KeyExistsException {
+        if (!refusal.code().equals("BUSYKEY")) {
             return false;
         } else if (present != PresentKeys.KEPT) {
-            throw new KeyExistsException(Refusals.text(key, refusal));
+            throw new KeyExistsException(Refusals.text(key, refusal.message()));
         }
         return true;
     }

@@ -3,6 +3,7 @@ package io.granary.tools.backup;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -14,9 +15,6 @@ import java.util.List;
  */
 public final class Refusals {
 
-    /** The errors with which Redis, Valkey and Granary refuse the type of a value. Any other error ends the restoration. */
-    private static final List<String> OF_VALUES = List.of("ERR Bad data format", "ERR DUMP payload version or checksum are wrong");
-    private static final String NO_SUCH_KEY = "ERR no such key";
     private static final int NAMED_MAX = 10;
     private static final int SHOWN_KEY_CHARS_MAX = 128;
 
@@ -33,7 +31,7 @@ public final class Refusals {
      * @throws IOException if the reason may apply to all keys
      */
     public synchronized void value(byte[] key, String reason) throws IOException {
-        if (OF_VALUES.stream().noneMatch(reason::startsWith)) {
+        if (!ErrorText.UNKNOWN_FORMAT.isIn(reason)) {
             throw new IOException(text(key, reason));
         }
         add(key, "the server does not know the type or the format of its value (" + reason + ")");
@@ -52,7 +50,7 @@ public final class Refusals {
         List<Frame> replies = node.callAll(commands);
         for (int i = 0; i < replies.size(); i++) {
             // the key may have expired since
-            if (replies.get(i) instanceof ErrorFrame(String message) && !message.equals(NO_SUCH_KEY)) {
+            if (replies.get(i) instanceof ErrorFrame(String message) && !ErrorText.NO_SUCH_KEY.isIn(message)) {
                 note(commands.get(i), message);
             }
         }

@@ -37,8 +37,7 @@ public record SharedReading(@Nullable SavedState state, @Nullable Address source
                 }
             } catch (ErrorReply refusal) {
                 // Nodes that share nothing answer with ERR, and so do servers without this command.
-                String reason = Reason.of(refusal);
-                problem = reason.startsWith("ERR ") ? problem : node + ": " + reason;
+                problem = refusal.is("ERR") ? problem : node + ": " + refusal.getMessage();
             } catch (IOException failure) {
                 problem = node + ": " + Reason.of(failure);
             }

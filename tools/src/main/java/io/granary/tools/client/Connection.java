@@ -69,7 +69,7 @@ public final class Connection implements AutoCloseable {
                 call("AUTH", access.user(), access.password());
             }
         } catch (ErrorReply refused) {
-            if (access.user() != null || !refused.getMessage().contains("without any password configured")) {
+            if (access.user() != null || !refused.says(ErrorText.NO_PASSWORD_SET)) {
                 throw refused;
             }
         }

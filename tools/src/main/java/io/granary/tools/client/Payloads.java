@@ -86,7 +86,7 @@ public final class Payloads implements AutoCloseable {
         try {
             return read(into);
         } catch (ErrorReply refused) {
-            if (String.valueOf(refused.getMessage()).startsWith("ASK ")) {
+            if (refused.is("ASK")) {
                 return false;
             }
             throw refused;

@@ -46,7 +46,7 @@ public final class SyncConnection implements AutoCloseable {
         if (access.password() != null) {
             String reply = access.user() == null
                     ? ask("AUTH", access.password()) : ask("AUTH", access.user(), access.password());
-            if (reply.startsWith("-") && !reply.contains("without any password configured")) {
+            if (reply.startsWith("-") && !ErrorText.NO_PASSWORD_SET.isIn(reply)) {
                 throw new IOException(reply.substring(1));
             }
         }

@@ -34,6 +34,7 @@ import java.util.stream.Collectors;
 public record Difference(String item, List<Address> nodes) {
 
     private static final String DIRECTIVE = "cluster-shared";
+    private static final String SETTING = "setting ";
 
     /** The replies of one node: for each item its content. */
     private record Contents(Address address, Map<String, String> items) {}
@@ -54,6 +55,11 @@ public record Difference(String item, List<Address> nodes) {
         }
         Map<Address, Contents> contents = ask(members, address -> contents(address, parts, access));
         return Optional.of(compare(contents.values().stream().toList()));
+    }
+
+    /** Whether the nodes differ in the directive that says what they share. */
+    public boolean isAboutSharing() {
+        return item.equals(SETTING + DIRECTIVE);
     }
 
     @FunctionalInterface
@@ -108,7 +114,7 @@ public record Difference(String item, List<Address> nodes) {
             }
             Replies.map(connection.call("CONFIG", "GET", "*")).forEach((name, value) -> {
                 if (name.equals(DIRECTIVE) || parts.contains("settings") && SharedDirectives.areShared(name)) {
-                    items.put("setting " + name, value.text());
+                    items.put(SETTING + name, value.text());
                 }
             });
         }

@@ -5,6 +5,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
@@ -129,7 +130,7 @@ public final class Failover {
         } catch (SocketTimeoutException _) {
             // a busy node may still carry the order out; otherwise it gets the order again
         } catch (ErrorReply refused) {
-            if (!String.valueOf(refused.getMessage()).contains("send CLUSTER FAILOVER to a replica")) {
+            if (!refused.says(ErrorText.FAILOVER_AT_PRIMARY)) {
                 throw new IOException("node " + replica.address() + ": " + refused.getMessage(), refused);
             }
         }

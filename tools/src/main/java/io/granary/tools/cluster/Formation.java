@@ -147,7 +147,7 @@ public final class Formation {
         try {
             connection.call("CLUSTER", "SET-CONFIG-EPOCH", epoch);
         } catch (ErrorReply refused) {
-            if (!String.valueOf(refused.getMessage()).startsWith("ERR")) {
+            if (!refused.is("ERR")) {
                 throw refused;
             }
         }

@@ -5,6 +5,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 public record HotKeys(List<Key> keys, List<String> problems) {
 
     private static final int KEYS_OF_NODE = 10;
-    private static final String IN_PROGRESS = "in progress";
 
     /**
      * A key of one node.
@@ -45,7 +45,7 @@ public record HotKeys(List<Key> keys, List<String> problems) {
                 connection.call("HOTKEYS", "START", "METRICS", 2, "CPU", "NET", "COUNT", KEYS_OF_NODE, "DURATION", seconds + 10);
                 begun.put(node, true);
             } catch (ErrorReply refused) {
-                if (Reason.of(refused).contains(IN_PROGRESS)) {
+                if (refused.says(ErrorText.HOTKEYS_RUNNING)) {
                     begun.put(node, false);
                 } else {
                     problems.add(node + ": " + Reason.of(refused));

@@ -5,6 +5,7 @@ import io.granary.node.formation.ReplicaPlacement;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -93,7 +94,7 @@ public final class Joining {
             }
             dump = links.call(member, "FUNCTION", "DUMP");
         } catch (ErrorReply refused) {
-            if (refused.getMessage().startsWith("ERR unknown command")) {
+            if (refused.says(ErrorText.UNKNOWN_COMMAND)) {
                 return false;
             }
             throw new IOException("node " + member.address() + " does not show its functions: " + refused.getMessage(), refused);

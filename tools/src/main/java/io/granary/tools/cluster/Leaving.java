@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.node.problem.ProblemCode;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -122,11 +123,10 @@ public final class Leaving {
             links.call(other, "CLUSTER", "FORGET", leaver.id());
             return true;
         } catch (ErrorReply refused) {
-            if (refused.getMessage().startsWith("ERR Unknown node")) {
+            if (refused.says(ErrorText.UNKNOWN_NODE)) {
                 return true;
             }
-            if (refused.getMessage().startsWith("ERR Can't forget my master")
-                    || refused.getMessage().startsWith("LOADING ")) {
+            if (refused.says(ErrorText.OWN_PRIMARY) || refused.is("LOADING")) {
                 return false;
             }
             throw new IOException("node " + other.address() + ": " + refused.getMessage(), refused);
@@ -150,7 +150,7 @@ public final class Leaving {
             links.call(leaver, "CLUSTER", "RESET", "SOFT");
             return true;
         } catch (ErrorReply refused) {
-            if (refused.getMessage().startsWith("LOADING ")) {
+            if (refused.is("LOADING")) {
                 return false;
             }
             throw new IOException("node " + leaver.address() + " refuses CLUSTER RESET: " + refused.getMessage(), refused);

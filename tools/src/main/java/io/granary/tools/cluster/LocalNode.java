@@ -248,7 +248,7 @@ public final class LocalNode {
         try (Connection connection = Connection.open(address, ASK_TIMEOUT_MS)) {
             return connection.text("PING").equals("PONG");
         } catch (ErrorReply e) {
-            return !String.valueOf(e.getMessage()).startsWith("LOADING");
+            return !e.is("LOADING");
         } catch (IOException _) {
             return false;
         }

@@ -1,8 +1,10 @@
 package io.granary.tools.cluster;
 
+import com.google.common.base.Throwables;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -87,12 +89,17 @@ public final class Repair {
                 deed.run(slot);
                 return;
             } catch (IOException e) {
-                if (i == TRIES_MORE || deadline.passed() || !e.getMessage().contains("CLUSTERDOWN")) {
+                if (i == TRIES_MORE || deadline.passed() || !isClusterDown(e)) {
                     throw e;
                 }
                 awaitServing(deadline);
             }
         }
+    }
+
+    private static boolean isClusterDown(IOException failure) {
+        return Throwables.getCausalChain(failure).stream()
+                .anyMatch(cause -> cause instanceof ErrorReply error && (error.is("CLUSTERDOWN") || error.isOfTarget("CLUSTERDOWN")));
     }
 
     /**

@@ -5,12 +5,12 @@ import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Moves slots from one primary to another key by key, between nodes of any kind.
@@ -22,8 +22,6 @@ import java.util.regex.Pattern;
  */
 public final class SlotMove {
 
-    /** The error of a source that has lost its last slot and already become a replica of the target. */
-    private static final String FOLLOWS_ALREADY = "ERR Please use SETSLOT only with masters";
     /**
      * After this many batches in a row without a single existing key, the move fails. Until then, the keys are assumed to have
      * just expired.
@@ -31,11 +29,6 @@ public final class SlotMove {
     private static final int VANISHED_MAX = 1000;
     /** After so many keys with two values, the other keys of the slot stay where they are. */
     private static final int CONFLICTS_MAX = 1000;
-    /**
-     * The errors of a source whose target refuses the keys permanently: their format is that of a newer server, or the target's
-     * memory is full. Other error codes report a temporary state, such as LOADING.
-     */
-    private static final Pattern REJECTION = Pattern.compile("Target instance replied with error: (ERR|OOM) ");
 
     private final Links links;
     private final List<NodeReport> primaries;
@@ -144,7 +137,7 @@ public final class SlotMove {
         try {
             links.call(source, "CLUSTER", "SETSLOT", slot, "NODE", target.id());
         } catch (ErrorReply refused) {
-            if (!refused.getMessage().startsWith(FOLLOWS_ALREADY)) {
+            if (!refused.says(ErrorText.SETSLOT_AT_REPLICA)) {
                 throw new IOException("node " + source.address() + ": " + refused.getMessage(), refused);
             }
         }
@@ -177,9 +170,10 @@ public final class SlotMove {
         try {
             return migrate(keys, database, ends, style.replace);
         } catch (ErrorReply refused) {
-            if (!refused.getMessage().contains("BUSYKEY")) {
+            if (!refused.isOfTarget("BUSYKEY")) {
                 String problem = "node " + ends.source.address() + " cannot send to " + ends.target.address() + ": " + refused.getMessage();
-                throw REJECTION.matcher(refused.getMessage()).find()
+                // The keys have the format of a newer server, or the target is full. Other codes, such as LOADING, are temporary.
+                throw refused.isOfTarget("ERR", "OOM")
                         ? new KeysRejectedException(problem, refused) : new IOException(problem, refused);
             }
         }
@@ -199,7 +193,7 @@ public final class SlotMove {
         }
         List<Object[]> deletion = List.of(new Object[] {"ASKING"}, new Object[] {"DEL", ((Frame.Bulk) key).bytes()});
         if (Databases.callAllIn(database, at(ends.source), deletion).getLast() instanceof ErrorFrame(String message)) {
-            throw new IOException("node " + ends.source.address() + " refuses DEL: " + message);
+            throw new IOException("node " + ends.source.address() + " refuses DEL: " + message, new ErrorReply(message));
         }
     }
 

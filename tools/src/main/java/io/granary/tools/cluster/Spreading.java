@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.List;
 
@@ -41,7 +42,7 @@ public final class Spreading {
             connection.call(words);
         } catch (ErrorReply refused) {
             // a cluster with a node of an earlier release does not spread its primaries
-            if (!String.valueOf(refused.getMessage()).contains("unknown subcommand")) {
+            if (!refused.says(ErrorText.UNKNOWN_SUBCOMMAND)) {
                 throw refused;
             }
         }

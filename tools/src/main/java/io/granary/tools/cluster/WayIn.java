@@ -12,7 +12,6 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * A user with all rights that the nodes know only until their next restart, and whose password only this process knows. It exists because
@@ -67,7 +66,7 @@ public final class WayIn {
             return true;
         } catch (ErrorReply refused) {
             // a node that is still loading answers with another error
-            return Stream.of("NOAUTH", "WRONGPASS").noneMatch(Reason.of(refused)::startsWith);
+            return !refused.is("NOAUTH", "WRONGPASS");
         }
     }
 }

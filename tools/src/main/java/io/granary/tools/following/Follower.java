@@ -7,6 +7,7 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
@@ -82,7 +83,7 @@ public final class Follower implements AutoCloseable {
         try (Links links = new Links(longTimeout)) {
             links.call(nodes.getFirst(), request.toArray());
         } catch (ErrorReply refusal) {
-            throw "ERR syntax error".equals(refusal.getMessage())
+            throw refusal.says(ErrorText.SYNTAX)
                     ? new IOException("node " + nodes.getFirst() + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
                     : refusal;
         }
@@ -213,8 +214,7 @@ public final class Follower implements AutoCloseable {
     }
 
     private static boolean isFinal(ErrorReply refusal) {
-        String text = String.valueOf(refusal.getMessage());
-        return text.startsWith("ERR unknown") || text.startsWith("NO");
+        return refusal.says(ErrorText.UNKNOWN_WORD) || refusal.code().startsWith("NO");
     }
 
     /**
@@ -231,7 +231,7 @@ public final class Follower implements AutoCloseable {
             return JSON.readTree(links.call(nodes.getFirst(), request).text());
         } catch (ErrorReply refusal) {
             // a node of 0.1 does not know STOPPED, and takes over without it
-            if (writersStopped && "ERR syntax error".equals(refusal.getMessage())) {
+            if (writersStopped && refusal.says(ErrorText.SYNTAX)) {
                 return takeOver(false, longTimeout);
             }
             throw refusal;

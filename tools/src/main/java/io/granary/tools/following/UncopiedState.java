@@ -40,7 +40,7 @@ public final class UncopiedState {
         try {
             return server.call("ACL", "USERS").items().stream().map(Frame::text).toList();
         } catch (ErrorReply refusal) {
-            if (String.valueOf(refusal.getMessage()).startsWith("NOPERM")) {
+            if (refusal.is("NOPERM")) {
                 throw refusal;
             }
             return List.of();   // a server before Redis 6

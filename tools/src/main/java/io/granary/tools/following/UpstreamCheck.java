@@ -6,6 +6,7 @@ import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.following.Lack.Kind;
@@ -59,9 +60,8 @@ public final class UpstreamCheck {
         try {
             primary.connection().call("PSYNC");
         } catch (ErrorReply reply) {
-            String text = String.valueOf(reply.getMessage());
-            if (!text.contains("wrong number of arguments")) {
-                return text.replaceFirst(", with args .*", "");
+            if (!reply.says(ErrorText.WRONG_ARITY)) {
+                return reply.getMessage().replaceFirst(", with args .*", "");
             }
         }
         try {

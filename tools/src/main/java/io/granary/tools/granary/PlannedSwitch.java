@@ -43,7 +43,7 @@ final class PlannedSwitch {
         try {
             result = standby.swapRoles(options.patientAccess());
         } catch (IOException failure) {
-            if (failure instanceof ErrorReply && String.valueOf(failure.getMessage()).startsWith("ERR")) {
+            if (failure instanceof ErrorReply refusal && refusal.is("ERR")) {
                 throw new ClusterUnhealthy("the sites have not swapped their roles: " + failure.getMessage());
             }
             options.screen().warn("granary: the switch was interrupted (" + failure.getMessage() + "). Waiting for the nodes");

@@ -38,7 +38,7 @@ final class SourceLogin {
 
     /** The error of the server, with advice if it asks for a password. */
     static IOException refused(Address server, ErrorReply refused) {
-        String advice = refused.getMessage().startsWith("NOAUTH") ? " (--from-pass, or " + PASSWORD + ")" : "";
+        String advice = refused.is("NOAUTH") ? " (--from-pass, or " + PASSWORD + ")" : "";
         return new IOException("server " + server + ": " + refused.getMessage() + advice, refused);
     }
 }

@@ -176,7 +176,7 @@ final class StatusCommand implements Callable<Integer> {
         return "Not the same on all nodes, until the next change of it on any node:\n" + differences.stream()
                 .map(difference -> "  " + difference.item() + " differs on "
                         + difference.nodes().stream().map(Address::toString).collect(Collectors.joining(", "))
-                        + (difference.item().equals("setting cluster-shared") ? "; set it on each node" : ""))
+                        + (difference.isAboutSharing() ? "; set it on each node" : ""))
                 .collect(Collectors.joining("\n"));
     }
 

@@ -32,8 +32,6 @@ import picocli.CommandLine.Parameters;
                     + "as they are."})
 final class UndoCommand implements Callable<Integer> {
 
-    private static final String REFUSED = "it cannot undo FLUSHALL: ";
-
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = "any node of the cluster, also as HOST PORT, or a server without a cluster "
             + "(default: the cluster of `granary up`)")
     private List<String> node = List.of();
@@ -49,8 +47,15 @@ final class UndoCommand implements Callable<Integer> {
      *
      * @param deleted keys that can still come back
      * @param problem why the undo has ended early; empty if it has not
+     * @param isRefused whether the node has refused the undo
      */
-    private record Status(Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem) {
+    private record Status(
+            Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem,
+            boolean isRefused) {
+
+        Status(Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem) {
+            this(node, deleted, running, restored, writtenSince, inMovedSlots, problem, false);
+        }
 
         static Status of(Address node, Links links) throws IOException {
             Map<String, Frame> fields = Replies.map(links.call(node, "UNDO", "STATUS"));
@@ -64,17 +69,13 @@ final class UndoCommand implements Callable<Integer> {
         }
 
         static Status refused(Address node, IOException reason) {
-            return new Status(node, 0, false, 0, 0, 0, REFUSED + reason.getMessage());
-        }
-
-        boolean isRefused() {
-            return problem.startsWith(REFUSED);
+            return new Status(node, 0, false, 0, 0, 0, "it cannot undo FLUSHALL: " + reason.getMessage(), true);
         }
 
         /** What a node has done in this undo and in its continuation. */
         Status then(Status next) {
             return new Status(node, next.deleted, next.running, restored + next.restored, writtenSince + next.writtenSince, next.inMovedSlots,
-                    next.problem);
+                    next.problem, next.isRefused);
         }
     }
 

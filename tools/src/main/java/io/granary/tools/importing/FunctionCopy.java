@@ -4,9 +4,9 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Links;
-import io.granary.tools.cluster.Reason;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,9 +37,8 @@ final class FunctionCopy {
                 }
                 copied.add(name);
             } catch (ErrorReply refusal) {
-                String reason = Reason.of(refusal);
-                problems.add("the library of functions " + name + " is not in the cluster: " + reason
-                        + (reason.contains("already exists") ? "; --replace overwrites the one that is there" : ""));
+                problems.add("the library of functions " + name + " is not in the cluster: " + refusal.getMessage()
+                        + (refusal.says(ErrorText.NAME_TAKEN) ? "; --replace overwrites the one that is there" : ""));
             }
         }
     }
@@ -49,9 +48,8 @@ final class FunctionCopy {
         try {
             return source.call("FUNCTION", "LIST", "WITHCODE").items();
         } catch (ErrorReply refusal) {
-            String reason = Reason.of(refusal);
-            if (!reason.contains("unknown command")) {
-                problems.add("the server does not tell its functions: " + reason);
+            if (!refusal.says(ErrorText.UNKNOWN_COMMAND)) {
+                problems.add("the server does not tell its functions: " + refusal.getMessage());
             }
             return List.of();
         }

@@ -5,6 +5,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,8 +22,6 @@ import java.util.TreeSet;
  * not list aliases and dictionaries, so the user names them; Granary has the lists in reserved keys.
  */
 final class IndexCopy {
-
-    private static final String EXISTS = "already exists";
 
     private final Connection source;
     private final Target target;
@@ -55,8 +54,8 @@ final class IndexCopy {
             step.run();
             return true;
         } catch (ErrorReply refusal) {
-            String reason = Reason.of(refusal);
-            problems.add(what + " is not copied: " + reason + (reason.contains(EXISTS) ? "; --replace overwrites the one that is there" : ""));
+            problems.add(what + " is not copied: " + refusal.getMessage()
+                    + (refusal.says(ErrorText.NAME_TAKEN) ? "; --replace overwrites the one that is there" : ""));
             return false;
         }
     }
@@ -103,9 +102,8 @@ final class IndexCopy {
         try {
             return source.call("FT._LIST").items();
         } catch (ErrorReply refusal) {
-            String reason = Reason.of(refusal);
-            if (!reason.contains("unknown command")) {
-                problems.add("the server does not tell its search indexes: " + reason);
+            if (!refusal.says(ErrorText.UNKNOWN_COMMAND)) {
+                problems.add("the server does not tell its search indexes: " + refusal.getMessage());
             }
             return List.of();
         }
@@ -134,9 +132,8 @@ final class IndexCopy {
         try {
             return source.call("FT.DICTDUMP", bytes(dictionary)).items();
         } catch (ErrorReply refusal) {
-            String reason = Reason.of(refusal);
-            if (!reason.contains("could not open dict key") && !reason.contains("unknown command")) {
-                problems.add("the server does not tell the words of the dictionary " + dictionary + ": " + reason);
+            if (!refusal.says(ErrorText.NO_SUCH_DICTIONARY) && !refusal.says(ErrorText.UNKNOWN_COMMAND)) {
+                problems.add("the server does not tell the words of the dictionary " + dictionary + ": " + refusal.getMessage());
             }
             return List.of();
         }
@@ -153,7 +150,7 @@ final class IndexCopy {
             create(there, name, definition);
         } catch (ErrorReply refusal) {
             // an interrupted import may have created it
-            if (!Reason.of(refusal).contains(EXISTS)) {
+            if (!refusal.says(ErrorText.NAME_TAKEN)) {
                 throw refusal;
             }
             if (!IndexDefinition.of(there.call("FT.INFO", bytes(name))).equals(definition)) {

@@ -7,6 +7,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.MemoryLimit;
@@ -155,7 +156,7 @@ final class Source implements AutoCloseable {
     }
 
     private static boolean isUnknown(Frame reply) {
-        return reply instanceof ErrorFrame(String message) && (message.contains("unknown command") || message.startsWith("NOPERM"));
+        return reply instanceof ErrorFrame error && (ErrorText.UNKNOWN_COMMAND.isIn(error.message()) || error.code().equals("NOPERM"));
     }
 
     /** Deletes keys that have arrived, unless one of those that are watched has changed. Returns whether it has deleted them. */

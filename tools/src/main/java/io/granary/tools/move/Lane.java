@@ -4,6 +4,7 @@ import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.Deadline;
@@ -26,10 +27,6 @@ import java.util.Map;
  */
 final class Lane implements AutoCloseable {
 
-    /** The error of a source that has lost its last slot and already become a replica of the target. */
-    private static final String FOLLOWS_ALREADY = "ERR Please use SETSLOT only with masters";
-    /** The error of a Granary node that is handing over other slots at the moment. */
-    private static final String BUSY = "try again";
     private static final int PATIENCE_MS = 10_000;
     /**
      * After this many rounds in which no key could be sent, the move fails. Until then, the listed keys are assumed to have
@@ -90,17 +87,16 @@ final class Lane implements AutoCloseable {
             List<Frame> replies = connection.callAll(commands(left, state, id));
             List<Integer> again = new ArrayList<>();
             for (int i = 0; i < replies.size(); i++) {
-                if (replies.get(i) instanceof ErrorFrame(String message)
-                        && !(mayFollow && message.startsWith(FOLLOWS_ALREADY))) {
-                    refusal[0] = "node " + node.address() + " refuses CLUSTER SETSLOT: " + message;
+                if (replies.get(i) instanceof ErrorFrame(String message) && !(mayFollow && ErrorText.SETSLOT_AT_REPLICA.isIn(message))) {
+                    refusal[0] = message;
                     again.add(left.get(i));
                 }
             }
             left.retainAll(again);
-            return left.isEmpty() || !refusal[0].contains(BUSY);
+            return left.isEmpty() || !ErrorText.SETSLOT_LATER.isIn(refusal[0]);
         });
         if (!done || !left.isEmpty()) {
-            throw new IOException(refusal[0]);
+            throw new IOException("node " + node.address() + " refuses CLUSTER SETSLOT: " + refusal[0]);
         }
     }
 

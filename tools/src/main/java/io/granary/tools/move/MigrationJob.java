@@ -4,6 +4,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
@@ -60,6 +61,11 @@ public record MigrationJob(Map<String, String> fields) {
 
     boolean hasSucceeded() {
         return field("state").equals("success");
+    }
+
+    /** A further try would meet this failure again. */
+    boolean ranOutOfMemory() {
+        return ErrorText.IMPORT_OUT_OF_MEMORY.isIn(field("message"));
     }
 
     /** The slots, which the node reports as {@code 0-99 200-200}. */

@@ -27,8 +27,6 @@ final class Migrations implements Way {
 
     private static final int KEYS_AT_ONCE = 250_000;
     private static final int TRIES = 3;
-    /** Marks the failure that a further try would meet again. */
-    private static final String OUT_OF_MEMORY = "(OOM)";
     private static final int LEAST_WAIT_MS = 5;
     private static final int MOST_WAIT_MS = 20;
 
@@ -88,6 +86,7 @@ final class Migrations implements Way {
         for (int i = 0; i < TRIES; i++) {
             Part part = new Part(slots.size(), keys.sum(slots));
             boolean done = false;
+            boolean full;
             window.enter();
             try {
                 if (stop.isSet()) {
@@ -95,6 +94,7 @@ final class Migrations implements Way {
                 }
                 MigrationJob ended = await(source, target, start(source, target, slots), part::copied);
                 done = ended.hasSucceeded();
+                full = ended.ranOutOfMemory();
                 outcome = ended.outcome();
             } finally {
                 window.leave(done);
@@ -103,7 +103,7 @@ final class Migrations implements Way {
             if (done) {
                 return;
             }
-            if (outcome.contains(OUT_OF_MEMORY)) {
+            if (full) {
                 throw new IOException(outcome);
             }
         }
@@ -167,7 +167,7 @@ final class Migrations implements Way {
         try {
             return MigrationJob.of(source);
         } catch (ErrorReply refused) {
-            if (!refused.getMessage().startsWith("LOADING")) {
+            if (!refused.is("LOADING")) {
                 throw refused;
             }
             try (Connection connection = Connection.open(target.address(), access)) {

@@ -47,7 +47,7 @@ final class RestartRules {
         try {
             return Long.parseLong(Replies.texts(links.call(node, "UNDO", "STATUS")).getOrDefault("deleted", "0"));
         } catch (ErrorReply refused) {
-            if (refused.getMessage().startsWith("NOPERM")) {
+            if (refused.is("NOPERM")) {
                 throw new IOException(node.address() + " does not tell whether it keeps deleted keys: " + refused.getMessage(), refused);
             }
             // older releases do not know the command
