@@ -12,6 +12,7 @@ import static io.granary.node.problem.ProblemCode.NODE_UNREACHABLE;
 import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.problem.ProblemCode;
+import io.granary.tools.cluster.Contact.Lock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -235,14 +236,13 @@ final class Advice {
     }
 
     /** For nodes that run, but do not tell their state to the user of this tool, all for the same reason. */
-    String entrance(List<NodeReport> nodes) {
+    String entrance(List<NodeReport> nodes, Lock lock) {
         NodeReport node = nodes.getFirst();
-        String problem = String.valueOf(node.problem());
         String rescue = survey.caller().rescue();
-        if (problem.startsWith("NOPERM")) {
+        if (lock == Lock.RIGHTS) {
             return "Log in as another user (--user NAME --askpass)" + (rescue.isEmpty() ? "" : ", or give this one all rights: " + rescue);
         }
-        if (problem.startsWith(NodeReport.HANDSHAKE_FAILS)) {
+        if (lock == Lock.CERTIFICATE) {
             return "Give the node and this tool (--cacert, --cert, --key) valid certificates of an authority that both trust";
         }
         if (!survey.answering().isEmpty()) {
@@ -253,7 +253,7 @@ final class Advice {
                     + " CONFIG SET requirepass PASSWORD masterauth PASSWORD" + (one ? " --only-node " + node.address() : "")
                     + survey.caller().options().replace(" --askpass", "") + " --askpass";
         }
-        return problem.startsWith("WRONGPASS") ? "Log in with the present password (--askpass)" : "";
+        return lock == Lock.WRONG_PASSWORD ? "Log in with the present password (--askpass)" : "";
     }
 
     // ---- memory ----

@@ -78,13 +78,14 @@ public final class Checkup {
 
     /** The nodes that run, but do not tell their state. Mostly all of them have the same reason. */
     private void refusals() {
-        Map<String, List<NodeReport>> refusing = survey.reports().stream().filter(node -> node.refused() || node.locksOut())
-                .collect(Collectors.groupingBy(node -> String.valueOf(node.problem()), LinkedHashMap::new, Collectors.toList()));
-        refusing.forEach((problem, nodes) -> {
+        Map<Contact, List<NodeReport>> refusing = survey.reports().stream().filter(node -> node.refused() || node.locksOut())
+                .collect(Collectors.groupingBy(NodeReport::contact, LinkedHashMap::new, Collectors.toList()));
+        refusing.forEach((contact, nodes) -> {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
-            findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + problem,
-                    first.locksOut() ? new Advice(survey).entrance(nodes) : "", addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
+            findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + contact.reason(),
+                    contact instanceof Contact.LockedOut out ? new Advice(survey).entrance(nodes, out.lock()) : "",
+                    addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
         });
     }
 

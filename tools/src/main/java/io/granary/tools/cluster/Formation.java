@@ -240,7 +240,7 @@ public final class Formation {
                     return false;
                 }
             } catch (IOException failure) {
-                throw new IOException("node " + node + ": " + NodeReport.reason(failure, access), failure);
+                throw new IOException("node " + node + ": " + Contact.after(failure, access).reason(), failure);
             }
         }
         return true;

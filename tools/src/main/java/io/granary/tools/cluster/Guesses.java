@@ -44,11 +44,10 @@ final class Guesses {
     }
 
     /** A node that runs, but has not answered all questions. */
-    static NodeProblem aboutBusy(NodeReport node, String reason) {
-        ProblemCode code = node.loads() ? ProblemCode.LOADING : reason.equals(NodeReport.PAUSED) ? ProblemCode.PAUSED
-                : reason.startsWith("BUSY") ? ProblemCode.SCRIPT_BUSY
-                : NodeReport.isFull(reason) ? ProblemCode.CLIENTS_FULL : ProblemCode.LOOP_STALLED;
-        return NodeProblem.guess(new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not tell its state: " + reason));
+    static NodeProblem aboutBusy(NodeReport node) {
+        ProblemCode code = node.contact() instanceof Contact.Busy busy ? busy.cause() : ProblemCode.LOADING;
+        return NodeProblem.guess(
+                new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not tell its state: " + node.problem()));
     }
 
     static NodeProblem stateFail(NodeReport node) {

@@ -58,7 +58,7 @@ public final class Links implements AutoCloseable {
             throw refused;
         } catch (IOException e) {
             drop(address);
-            throw new IOException("node " + address + ": " + NodeReport.reason(e, access), e);
+            throw new IOException("node " + address + ": " + Contact.after(e, access).reason(), e);
         }
     }
 

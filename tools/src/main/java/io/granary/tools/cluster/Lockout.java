@@ -6,6 +6,7 @@ import io.granary.node.config.FileText;
 import io.granary.node.shared.SavedState;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,19 +27,17 @@ import org.jspecify.annotations.Nullable;
  */
 public record Lockout(Address node, String refusal, @Nullable String rule, boolean shared) {
 
-    private static final String UNKNOWN_COMMAND = "unknown command";
-
     /** The first node that refuses the tools; empty if there is none. */
     public static Optional<Lockout> of(LocalCluster cluster, Access access) throws IOException {
         String user = Objects.requireNonNullElse(access.user(), Users.DEFAULT);
         Survey survey = Survey.of(cluster.addresses(), access);
         for (LocalNode node : cluster.nodes()) {
             NodeReport report = survey.find(node.address()).orElse(null);
-            String refusal = report != null && report.refused() ? report.problem() : null;
-            if (refusal != null) {
-                String shared = refusal.contains(UNKNOWN_COMMAND) ? null : sharedRule(node.folder(), user);
-                return Optional.of(new Lockout(node.address(), refusal,
-                        shared != null ? shared : ownRule(node.folder(), user, refusal), shared != null));
+            if (report != null && report.refused()) {
+                boolean renamed = report.contact().says(ErrorText.UNKNOWN_COMMAND);
+                String shared = renamed ? null : sharedRule(node.folder(), user);
+                return Optional.of(new Lockout(node.address(), report.contact().reason(),
+                        shared != null ? shared : ownRule(node.folder(), user, renamed), shared != null));
             }
         }
         return Optional.empty();
@@ -50,9 +49,9 @@ public record Lockout(Address node, String refusal, @Nullable String rule, boole
     }
 
     /** A line of the configuration, or of the ACL file that it names. */
-    private static @Nullable String ownRule(Path folder, String user, String refusal) throws IOException {
+    private static @Nullable String ownRule(Path folder, String user, boolean renamed) throws IOException {
         Path configuration = folder.resolve("granary.conf");
-        String begin = refusal.contains(UNKNOWN_COMMAND) ? "rename-command " : "user " + user + " ";
+        String begin = renamed ? "rename-command " : "user " + user + " ";
         String rule = line(configuration, begin);
         Map<String, String> files = ConfigExcerpt.of(configuration, Set.of("dir", "aclfile")::contains);
         String file = files.getOrDefault("aclfile", "");

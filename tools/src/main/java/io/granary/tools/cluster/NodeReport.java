@@ -9,21 +9,18 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import java.io.IOException;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The report of one node about itself, or the reason why it could not be queried.
  *
  * @param address the address at which the node was queried
- * @param problem the reason why the query failed; null if it succeeded. After a failure all following values are unknown
- * @param refused whether the node answered, but refused the query: it needs another password, or is in no cluster
+ * @param contact whether the node has answered. If not, all following values are unknown
  * @param self the node's entry about itself; for a node that could not be queried, the entry of another node about it. Null if
  *     there is neither: see {@link #hasEntry}
  * @param known the node's entries about all nodes
@@ -34,16 +31,11 @@ import org.jspecify.annotations.Nullable;
  *     because it shows that the node runs
  */
 public record NodeReport(
-        Address address, @Nullable String problem, boolean refused, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
+        Address address, Contact contact, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
         InfoText info, long keys, @Nullable List<NodeProblem> told) {
 
     private static final InfoText NOTHING = InfoText.parse("");
     private static final int QUESTIONS = 3;
-    private static final String LOADING = "loading, ";
-    /** The {@link #problem} of a node that {@link #holdsAllCommands}. */
-    public static final String PAUSED = "paused by CLIENT PAUSE";
-    static final String HANDSHAKE_FAILS = "the TLS handshake fails: ";
-    private static final String NO_PASSWORD = "asks for a password: -a, or GRANARY_PASSWORD";
 
     /** The number of commands that the node has run for this report. */
     public int commands(Access access) {
@@ -67,22 +59,28 @@ public record NodeReport(
             told = askProblems(connection);
             answered = true;
             if (holdsAllCommands(told)) {
-                throw new IOException(PAUSED);
+                throw new PausedException();
             }
             info = InfoText.parse(connection.text("INFO"));
             List<NodeEntry> known = member ? NodeEntry.parseAll(connection.text("CLUSTER", "NODES")) : List.of();
             NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
             InfoText cluster = InfoText.parse(member ? connection.text("CLUSTER", "INFO") : "cluster_state:ok");
-            return new NodeReport(address, null, false, self, known, cluster, info, Databases.keys(info), told);
+            return new NodeReport(address, Contact.ANSWERED, self, known, cluster, info, Databases.keys(info), told);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            // Redis answers only few commands until its data are loaded
-            String problem = info.number("loading") != 1 ? reason(e, access)
-                    : LOADING + info.text("loading_loaded_perc") + " %, about " + info.text("loading_eta_seconds") + " s left";
-            // a node that is loading or runs a script refuses nothing, and will answer later
-            return new NodeReport(address, problem, e instanceof ErrorReply && !isBusy(Reason.of(e)), null, List.of(), NOTHING, NOTHING, -1,
+            return new NodeReport(address, contact(Contact.after(e, access), answered, info), null, List.of(), NOTHING, NOTHING, -1,
                     answered && told == null ? List.of() : told);
         }
+    }
+
+    /** Adds to the failure of a question what the earlier questions have shown. */
+    private static Contact contact(Contact last, boolean answered, InfoText info) {
+        // Redis answers only few commands until its data are loaded
+        if (info.number("loading") == 1) {
+            String percent = info.text("loading_loaded_perc");
+            return new Contact.Loading(percent, "loading, " + percent + " %, about " + info.text("loading_eta_seconds") + " s left");
+        }
+        return answered && last instanceof Contact.Down ? new Contact.Busy(ProblemCode.LOOP_STALLED, last.reason()) : last;
     }
 
     /** Returns null if the node does not have the command, or denies it to the user. */
@@ -90,7 +88,7 @@ public record NodeReport(
         try {
             return NodeProblem.parseAll(connection.call("PROBLEMS"));
         } catch (ErrorReply refusal) {
-            if (isFull(Reason.of(refusal))) {
+            if (refusal.says(ErrorText.TOO_MANY_CLIENTS)) {
                 throw refusal;
             }
             return null;
@@ -102,29 +100,6 @@ public record NodeReport(
         return told != null && told.stream().anyMatch(problem -> problem.is(ProblemCode.PAUSED) && problem.number("all-commands", 0) == 1);
     }
 
-    /** Whether the node has no room for another client. It closes the connection after this error. */
-    public static boolean isFull(String problem) {
-        return problem.startsWith("ERR max number of clients");
-    }
-
-    /** Whether this {@linkplain #reason reason} comes from a node that will answer later. */
-    public static boolean isBusy(String problem) {
-        return problem.startsWith("LOADING") || problem.startsWith(LOADING) || problem.startsWith("BUSY") || problem.equals(PAUSED)
-                || isFull(problem);
-    }
-
-    /** The reason why a node could not be queried, as a text for people. */
-    public static String reason(Exception e, Access access) {
-        return switch (e) {
-            case UnknownHostException _ -> "unknown host";
-            case SocketTimeoutException _ -> "no answer within " + access.timeoutMs() / 1000.0 + " s";
-            // a proxy also accepts and closes connections to a node that is down
-            case SSLHandshakeException failed when !(failed.getCause() instanceof IOException) -> HANDSHAKE_FAILS + Reason.of(failed);
-            case ErrorReply refused when refused.getMessage().startsWith("NOAUTH") -> NO_PASSWORD;
-            default -> Reason.of(e);
-        };
-    }
-
     /**
      * The report of a node that does not answer, but that another node knows.
      *
@@ -132,15 +107,16 @@ public record NodeReport(
      */
     static NodeReport silent(NodeEntry entry, @Nullable NodeReport there) {
         return there == null || there.reachable()
-                ? new NodeReport(Address.unknown(entry.id()), "its address is not known", false, entry, List.of(), NOTHING, NOTHING, -1, null)
-                : new NodeReport(there.address, there.problem, there.refused, entry, List.of(), NOTHING, NOTHING, -1, there.told);
+                ? new NodeReport(Address.unknown(entry.id()), new Contact.Down("its address is not known"), entry, List.of(),
+                        NOTHING, NOTHING, -1, null)
+                : new NodeReport(there.address, there.contact, entry, List.of(), NOTHING, NOTHING, -1, there.told);
     }
 
     /** What is wrong with the node: what it says itself, or else what its other replies reveal. */
     public List<NodeProblem> problems() {
-        if (problem != null) {
+        if (!reachable()) {
             boolean explained = told != null && told.stream().anyMatch(each -> each.effect() == Effect.NO_SERVICE) || holdsAllCommands(told);
-            return !answersLater() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this, problem));
+            return !answersLater() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this));
         }
         List<NodeProblem> problems = told == null ? Guesses.about(this) : told;
         // the state may also have changed between two questions
@@ -232,32 +208,37 @@ public record NodeReport(
     }
 
     public boolean reachable() {
-        return problem == null;
+        return contact instanceof Contact.Answered;
+    }
+
+    /** Why the node has not told its state, as a text for people; null if it has. */
+    public @Nullable String problem() {
+        return reachable() ? null : contact.reason();
     }
 
     /** Whether a process answers at this address, although it may refuse the query or be busy. */
     public boolean runs() {
-        return problem == null || refused || told != null || locksOut() || isBusy(problem);
+        return !(contact instanceof Contact.Down);
     }
 
     /** Whether the node runs, and will tell its state later. */
     public boolean answersLater() {
-        return !reachable() && runs() && !refused && !locksOut();
+        return loads() || contact instanceof Contact.Busy;
     }
 
     /** Whether the node tells its state only when it has loaded its data. */
     public boolean loads() {
-        return problem != null && (problem.startsWith(LOADING) || problem.startsWith("LOADING "));
+        return contact instanceof Contact.Loading;
     }
 
     /** Whether the node runs, but does not tell its state to the user of this tool. It may serve other users. */
     public boolean locksOut() {
-        return problem != null && isLockout(problem);
+        return contact instanceof Contact.LockedOut;
     }
 
-    /** Whether this {@linkplain #reason reason} is about the login or the rights of the user, and not about the node. */
-    public static boolean isLockout(String problem) {
-        return Stream.of("NOPERM", "WRONGPASS", NO_PASSWORD, HANDSHAKE_FAILS).anyMatch(problem::startsWith);
+    /** Whether the node has replied with an error that will not pass: it needs another password, or is in no cluster. */
+    public boolean refused() {
+        return contact instanceof Contact.Refused || contact instanceof Contact.LockedOut out && out.lock() != Contact.Lock.CERTIFICATE;
     }
 
     /** Whether the node is a server without a cluster. */
@@ -282,7 +263,7 @@ public record NodeReport(
     }
 
     public boolean ok() {
-        return state().equals("ok");
+        return reachable() && (isServer() || cluster.text("cluster_state").equals("ok"));
     }
 
     /** Uses only a part of the report, because hashing all of it would be slow. The addresses already differ between nodes. */

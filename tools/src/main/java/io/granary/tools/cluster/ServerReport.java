@@ -5,6 +5,7 @@ import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.ErrorText;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerReport {
 
-    private static final String REFUSAL = "cluster support disabled";
     private static final SlotRange ALL_SLOTS = new SlotRange(0, Slot.COUNT - 1);
     private static final String NO_PRIMARY = "-";
     private static final int REPLICAS_MAX = 1000;
@@ -40,7 +40,7 @@ public final class ServerReport {
 
     /** Whether a node was not surveyed because it belongs to no cluster and never can. */
     static boolean isRefusedBy(NodeReport report) {
-        return report.refused() && report.problem() != null && report.problem().contains(REFUSAL);
+        return report.contact().says(ErrorText.CLUSTER_DISABLED);
     }
 
     /** Asks the server at the address, its primary if it is a replica, and all replicas of the primary. */
@@ -53,7 +53,7 @@ public final class ServerReport {
         return new Survey(known.stream().map(entry -> {
             Address place = Objects.requireNonNull(entry.address());
             NodeReport report = place.equals(top.address()) ? top : place.equals(address) ? first : ask(place, access);
-            return new NodeReport(place, report.problem(), report.refused(), entry, known, report.cluster(), report.info(), keys(report, top),
+            return new NodeReport(place, report.contact(), entry, known, report.cluster(), report.info(), keys(report, top),
                     ofServer(report.told()));
         }).toList(), access.caller());
     }

@@ -3,6 +3,7 @@ package io.granary.tools.dashboard;
 import io.granary.node.problem.Effect;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Contact;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.NodeProblem;
@@ -17,11 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param primaryId the primary of a replica; empty for a primary
  * @param slots what the node owns
- * @param problem why it does not answer; null if it does
  */
 record NodePicture(
-        String id, Address address, String primaryId, SlotSet slots, Sample sample, Activity activity, State state,
-        @Nullable String problem) {
+        String id, Address address, String primaryId, SlotSet slots, Sample sample, Activity activity, State state, Contact contact) {
 
     /** The state of a node, the worst first. */
     enum State {
@@ -45,10 +44,16 @@ record NodePicture(
         OK
     }
 
-    static State state(Sample sample, NodeEntry entry, @Nullable String problem) {
-        if (problem != null) {
-            return NodeReport.isLockout(problem) ? State.REFUSES : NodeReport.isBusy(problem) ? State.NO_SERVICE : State.DOWN;
-        }
+    static State state(Sample sample, NodeEntry entry, Contact contact) {
+        return switch (contact) {
+            case Contact.Answered _ -> state(sample, entry);
+            case Contact.LockedOut _ -> State.REFUSES;
+            case Contact.Loading _, Contact.Busy _ -> State.NO_SERVICE;
+            case Contact.Refused _, Contact.Down _ -> State.DOWN;
+        };
+    }
+
+    private static State state(Sample sample, NodeEntry entry) {
         InfoText info = sample.info();
         if (info.number("loading") == 1) {
             return State.LOADING;
@@ -67,6 +72,11 @@ record NodePicture(
         return entry.flags().contains("fail") ? State.SUSPECTED : State.OK;
     }
 
+    /** Why the node does not answer, as a text for people; null if it does. */
+    @Nullable String problem() {
+        return contact instanceof Contact.Answered ? null : contact.reason();
+    }
+
     boolean isPrimary() {
         return primaryId.isEmpty();
     }
@@ -78,7 +88,7 @@ record NodePicture(
 
     /** The keys of all databases, or -1 if the node does not answer. */
     long keys() {
-        return problem == null ? sample.keys() : -1;
+        return problem() == null ? sample.keys() : -1;
     }
 
     /**
@@ -90,7 +100,7 @@ record NodePicture(
         NodeEntry entry = Objects.requireNonNull(topology.entries().get(id));
         NodeEntry self = new NodeEntry(id, address, entry.busPort(), entry.hostname(), entry.flags(), entry.primaryId(),
                 entry.configEpoch(), entry.connected(), slots.ranges(), open);
-        return new NodeReport(address, problem, false, self, List.of(), sample.cluster(), sample.info(), keys(),
-                problem == null ? sample.problems() : null);
+        return new NodeReport(address, contact, self, List.of(), sample.cluster(), sample.info(), keys(),
+                problem() == null ? sample.problems() : null);
     }
 }

@@ -6,8 +6,10 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.NodeProblem;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.PausedException;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -47,7 +49,7 @@ final class NodeProbe {
             Map<Question, Frame> answers = answers(connection, questions.stream().filter(question -> question == Question.PROBLEMS));
             Frame problems = answers.get(Question.PROBLEMS);
             if (problems != null && NodeReport.holdsAllCommands(NodeProblem.parseAll(problems))) {
-                throw new IOException(NodeReport.PAUSED);
+                throw new PausedException();
             }
             answers.putAll(answers(connection, questions.stream().filter(question -> question != Question.PROBLEMS)));
             return answers;
@@ -63,11 +65,11 @@ final class NodeProbe {
         Map<Question, Frame> answers = new EnumMap<>(Question.class);
         for (int i = 0; i < asked.size(); i++) {
             Question question = asked.get(i);
-            if (!(replies.get(i) instanceof ErrorFrame(String message))) {
+            if (!(replies.get(i) instanceof ErrorFrame error)) {
                 answers.put(question, replies.get(i));
-            } else if (question == Question.INFO || NodeReport.isFull(message)) {
-                throw new ErrorReply(message);
-            } else if (message.startsWith("ERR") || message.startsWith("NOPERM")) {
+            } else if (question == Question.INFO || ErrorText.TOO_MANY_CLIENTS.isIn(error.message())) {
+                throw new ErrorReply(error.message());
+            } else if (error.code().equals("ERR") || error.code().equals("NOPERM")) {
                 refused.add(question);
             }
         }

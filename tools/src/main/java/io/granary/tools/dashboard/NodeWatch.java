@@ -2,12 +2,11 @@ package io.granary.tools.dashboard;
 
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Contact;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /** What the dashboard knows of one node: its last two answers, and why it does not answer. */
 final class NodeWatch {
@@ -24,15 +23,15 @@ final class NodeWatch {
     private volatile State state;
     private volatile boolean closed;
 
-    /** The last answers, those before them, and the problem of the last attempt. */
-    private record State(Sample last, Sample before, @Nullable String problem, long askedSinceNs) {}
+    /** The last answers, those before them, and the result of the last attempt. */
+    private record State(Sample last, Sample before, Contact contact, long askedSinceNs) {}
 
     NodeWatch(String id, Address address, Access access, long nowNs) {
         this.id = id;
         this.address = address;
         this.access = access;
         this.probe = new NodeProbe(address, access);
-        this.state = new State(Sample.NONE, Sample.NONE, null, nowNs);
+        this.state = new State(Sample.NONE, Sample.NONE, Contact.ANSWERED, nowNs);
     }
 
     Address address() {
@@ -45,13 +44,16 @@ final class NodeWatch {
             done.run();
             return;
         }
-        state = new State(state.last, state.before, state.problem, System.nanoTime());
+        state = new State(state.last, state.before, state.contact, System.nanoTime());
         threads.execute(() -> {
             try {
                 Sample next = state.last.with(probe.ask(questions), System.nanoTime()).at(address, id);
-                state = new State(next, state.last, objection(next), Long.MAX_VALUE);
+                state = new State(next, state.last, contact(next), Long.MAX_VALUE);
             } catch (IOException | RuntimeException e) {
-                state = new State(state.last, state.before, NodeReport.reason(e, access), Long.MAX_VALUE);
+                Contact contact = Contact.after(e, access);
+                // a node that refuses INFO to every user has nothing to show
+                state = new State(state.last, state.before,
+                        contact instanceof Contact.Refused ? new Contact.Down(contact.reason()) : contact, Long.MAX_VALUE);
             } finally {
                 busy.set(false);
                 if (closed) {
@@ -63,13 +65,14 @@ final class NodeWatch {
     }
 
     /** A node that has lost its files comes back as another one. */
-    private @Nullable String objection(Sample answer) {
-        return answer.id().isEmpty() || answer.id().equals(id) ? null : "another node, " + answer.id() + ", has its address";
+    private Contact contact(Sample answer) {
+        return answer.id().isEmpty() || answer.id().equals(id) ? Contact.ANSWERED
+                : new Contact.Down("another node, " + answer.id() + ", has its address");
     }
 
     /** Whether the node has answered, or has failed to. Both takes a moment after a node has joined. */
     boolean isKnown(long nowNs) {
-        return last() != Sample.NONE || problem(nowNs) != null;
+        return last() != Sample.NONE || !answers(nowNs);
     }
 
     /** The last answers of the node; {@link Sample#NONE} if it has never answered. */
@@ -81,14 +84,17 @@ final class NodeWatch {
         return state.before;
     }
 
-    /** Why the node does not answer, as a text for people; null if it does. */
-    @Nullable String problem(long nowNs) {
+    boolean answers(long nowNs) {
+        return contact(nowNs) instanceof Contact.Answered;
+    }
+
+    Contact contact(long nowNs) {
         State now = state;
         long waitingNs = nowNs - now.askedSinceNs;
         if (now.askedSinceNs != Long.MAX_VALUE && waitingNs > PATIENCE_NS) {
-            return "no answer for " + Math.round(waitingNs / NS_PER_SECOND) + " s";
+            return new Contact.Down("no answer for " + Math.round(waitingNs / NS_PER_SECOND) + " s");
         }
-        return now.problem;
+        return now.contact;
     }
 
     /** Ends the connection, as soon as no thread uses it. */

@@ -2,6 +2,7 @@ package io.granary.tools.dashboard;
 
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Contact;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.move.MigrationJob;
 import java.util.ArrayList;
@@ -42,13 +43,14 @@ record Picture(long atMs, Topology topology, List<NodePicture> nodes) {
 
     private static NodePicture node(
             NodeEntry entry, Topology topology, NodeWatch watch, @Nullable NodeWatch primary, long nowNs) {
-        String problem = watch.problem(nowNs);
+        Contact contact = watch.contact(nowNs);
+        boolean answers = contact instanceof Contact.Answered;
         Sample last = watch.last();
-        double lag = entry.isPrimary() || primary == null || problem != null || primary.problem(nowNs) != null ? Double.NaN
+        double lag = entry.isPrimary() || primary == null || !answers || !primary.answers(nowNs) ? Double.NaN
                 : Math.max(0, primary.last().count("master_repl_offset") - last.count("slave_repl_offset"));
         return new NodePicture(entry.id(), watch.address(), entry.isPrimary() ? "" : entry.primaryId(),
-                topology.slotsOf(entry.id()), last, problem == null ? Activity.between(watch.before(), last, lag) : Activity.UNKNOWN,
-                NodePicture.state(last, entry, problem), problem);
+                topology.slotsOf(entry.id()), last, answers ? Activity.between(watch.before(), last, lag) : Activity.UNKNOWN,
+                NodePicture.state(last, entry, contact), contact);
     }
 
     private static List<NodePicture> inOrder(Collection<NodePicture> nodes) {

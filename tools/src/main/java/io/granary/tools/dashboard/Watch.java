@@ -77,7 +77,7 @@ final class Watch implements AutoCloseable {
         answers.await(ANSWERS_MS, TimeUnit.MILLISECONDS);
         round++;
         long nowNs = System.nanoTime();
-        List<List<NodeEntry>> views = asked.stream().filter(node -> node.problem(nowNs) == null)
+        List<List<NodeEntry>> views = asked.stream().filter(node -> node.answers(nowNs))
                 .map(node -> node.last().known()).filter(view -> !view.isEmpty()).toList();
         if (!views.isEmpty()) {
             topology = Topology.of(views);
@@ -120,7 +120,7 @@ final class Watch implements AutoCloseable {
         for (NodeEntry entry : topology.entries().values()) {
             Address address = entry.address();
             NodeWatch known = nodes.get(entry.id());
-            boolean moved = known != null && known.problem(nowNs) != null && !entry.myself() && !known.address().equals(address)
+            boolean moved = known != null && !known.answers(nowNs) && !entry.myself() && !known.address().equals(address)
                     && !entry.flags().contains("fail");
             if (address != null && (known == null || moved)) {
                 nodes.put(entry.id(), new NodeWatch(entry.id(), address, access, nowNs));

@@ -59,7 +59,7 @@ final class Reports {
     Reports add(String nodes) {
         List<NodeEntry> known = NodeEntry.parseAll(nodes);
         NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst().orElseThrow();
-        reports.add(new NodeReport(self.address(), null, false, self, known, InfoText.parse("cluster_state:ok"),
+        reports.add(new NodeReport(self.address(), Contact.ANSWERED, self, known, InfoText.parse("cluster_state:ok"),
                 InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")
                         + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0, null));
         return this;
@@ -72,7 +72,7 @@ final class Reports {
 
     /** A node that does not answer. */
     Reports down(int node, String host) {
-        reports.add(new NodeReport(new Address(host, 7000 + node), "Connection refused", false, null, List.of(),
+        reports.add(new NodeReport(new Address(host, 7000 + node), new Contact.Down("Connection refused"), null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, null));
         return this;
     }

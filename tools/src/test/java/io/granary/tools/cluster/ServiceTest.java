@@ -7,6 +7,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
+import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Service.Level;
 import java.util.ArrayList;
@@ -18,13 +19,15 @@ import org.junit.jupiter.api.Test;
 class ServiceTest {
 
     private static final long NOW = 1_800_000_000;
+    private static final Contact PAUSED = new Contact.Busy(ProblemCode.PAUSED, "paused");
 
     /** The survey with what its first nodes say in INFO. */
     private static Survey telling(Survey survey, String... infos) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         for (int i = 0; i < infos.length; i++) {
             NodeReport node = nodes.get(i);
-            nodes.set(i, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), InfoText.parse(infos[i]), 0, null));
+            nodes.set(i, new NodeReport(node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(),
+                    InfoText.parse(infos[i]), 0, null));
         }
         return new Survey(nodes);
     }
@@ -58,7 +61,8 @@ class ServiceTest {
     private static Survey reporting(Survey survey, int index, NodeProblem... problems) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), node.info(), 0, List.of(problems)));
+        nodes.set(index, new NodeReport(node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(),
+                node.info(), 0, List.of(problems)));
         return new Survey(nodes);
     }
 
@@ -159,7 +163,8 @@ class ServiceTest {
     @Test
     void aNodeThatIsBusyIsNotDown() {
         Survey survey = twoPrimaries();
-        NodeReport busy = new NodeReport(survey.reports().getLast().address(), "BUSY Redis is busy running a script.", false,
+        NodeReport busy = new NodeReport(survey.reports().getLast().address(),
+                Contact.after(new ErrorReply("BUSY Redis is busy running a script.")),
                 survey.reports().getLast().self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null);
         Survey both = new Survey(List.of(survey.reports().getFirst(), busy));
 
@@ -173,7 +178,7 @@ class ServiceTest {
     void aBusyNodeAloneSaysNothingAboutTheSlots() {
         NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
         NodeProblem link = risk(ProblemCode.REPLICA_LINK, "has no link");
-        Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), NodeReport.PAUSED, false, null, List.of(),
+        Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), PAUSED, null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
 
         assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
@@ -185,7 +190,7 @@ class ServiceTest {
     void aPauseOfAllCommandsComesBeforeALostShard() {
         NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
         List<NodeReport> nodes = new ArrayList<>(without(twoShards(), 1, 3).reports());
-        nodes.set(2, new NodeReport(nodes.get(2).address(), NodeReport.PAUSED, false, nodes.get(2).self(), List.of(), InfoText.parse(""),
+        nodes.set(2, new NodeReport(nodes.get(2).address(), PAUSED, nodes.get(2).self(), List.of(), InfoText.parse(""),
                 InfoText.parse(""), -1, List.of(pause)));
 
         assertThat(new Survey(nodes).service().text()).isEqualTo(
@@ -344,7 +349,8 @@ class ServiceTest {
     private static Survey refusing(Survey survey, int index, String problem, Caller caller) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), problem, true, node.self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null));
+        nodes.set(index, new NodeReport(node.address(), Contact.after(new ErrorReply(problem)), node.self(), List.of(),
+                InfoText.parse(""), InfoText.parse(""), -1, null));
         return new Survey(nodes, caller);
     }
 
@@ -373,8 +379,9 @@ class ServiceTest {
         Survey one = refusing(twoPrimaries(), 0, "NOPERM no", new Caller("granary", true, " --data here"));
         assertThat(one.service().text()).endsWith("or give this one all rights: granary up --rescue --data here");
 
-        Survey all = new Survey(one.reports().stream().map(node -> new NodeReport(
-                node.address(), "NOPERM no", true, null, List.of(), InfoText.parse(""), InfoText.parse(""), -1, null)).toList(), one.caller());
+        Survey all = new Survey(one.reports().stream().map(node -> new NodeReport(node.address(),
+                Contact.after(new ErrorReply("NOPERM no")), null, List.of(), InfoText.parse(""), InfoText.parse(""), -1, null)).toList(),
+                one.caller());
         assertThat(all.service().text()).isEqualTo("a:7001 and 1 other node refuse this tool: NOPERM no. "
                 + "Log in as another user (--user NAME --askpass), or give this one all rights: granary up --rescue --data here");
         assertThat(Checkup.of(all, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
@@ -400,8 +407,9 @@ class ServiceTest {
     @Test
     void aPrimaryThatWasFilledAgainNeedsNoUndo() {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
-        assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(node.address(), null, false, node.self(), node.known(),
-                node.cluster(), node.info(), 9, null)).toList()), "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
+        assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(
+                        node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(), node.info(), 9, null)).toList()),
+                "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
     }
 
     @Test

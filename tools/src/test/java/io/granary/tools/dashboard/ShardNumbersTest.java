@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Contact;
 import io.granary.tools.dashboard.NodePicture.State;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ class ShardNumbersTest {
 
     private static NodePicture node(String id, String primary, SlotSet slots, State state) {
         return new NodePicture(id, Address.local(7000 + id.charAt(0) - 'a'), primary, slots, Sample.NONE, Activity.UNKNOWN, state,
-                state == State.DOWN ? "Connection refused" : null);
+                state == State.DOWN ? new Contact.Down("Connection refused") : Contact.ANSWERED);
     }
 
     private static NodePicture primary(String id) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.Array;
 import io.granary.resp.Frame.Bulk;
+import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.Contact;
 import io.granary.tools.cluster.NodeEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,7 @@ class TimelineTest {
     private long nowMs = 1_000_000;
 
     /** A node as CLUSTER NODES shows it, with more fields of INFO and a problem. */
-    private record Node(String id, String primary, String slots, String info, @Nullable String problem, String... configuration) {
+    private record Node(String id, String primary, String slots, String info, @Nullable Contact problem, String... configuration) {
 
         String line() {
             return String.join(" ", id, address() + "@1", primary.isEmpty() ? "master" : "slave", primary.isEmpty() ? "-" : primary,
@@ -39,8 +41,9 @@ class TimelineTest {
             Sample sample = Sample.NONE.with(Map.of(Question.CONFIGURATION, directives, Question.INFO, Bulk.of("uptime_in_seconds:9\r\n"
                     + "role:" + (primary.isEmpty() ? "master" : "slave\r\nmaster_link_status:up") + "\r\n" + info)), 1);
             NodeEntry entry = topology.entries().get(id);
+            Contact contact = problem == null ? Contact.ANSWERED : problem;
             return new NodePicture(id, entry.address(), primary, topology.slotsOf(id), sample, Activity.UNKNOWN,
-                    NodePicture.state(sample, entry, problem), problem);
+                    NodePicture.state(sample, entry, contact), contact);
         }
     }
 
@@ -66,7 +69,7 @@ class TimelineTest {
     void aFailoverIsNoMoveOfSlots() {
         assertThat(events(
                 picture(node(A, "", "0-99"), node(B, A, ""), node(C, "", "100-16383")),
-                picture(new Node(A, "", "", "", "Connection refused"), node(B, "", "0-99"), node(C, "", "100-16383"))))
+                picture(new Node(A, "", "", "", new Contact.Down("Connection refused")), node(B, "", "0-99"), node(C, "", "100-16383"))))
                 .containsExactly("127.0.0.1:7000 does not answer: Connection refused",
                         "127.0.0.1:7001 has taken over 100 slots from 127.0.0.1:7000");
     }
@@ -116,7 +119,7 @@ class TimelineTest {
 
     @Test
     void aNodeThatStillRefusesTheToolDoesNotAnswerAgain() {
-        Node refusing = new Node(A, "", "0-16383", "", "WRONGPASS no");
+        Node refusing = new Node(A, "", "0-16383", "", Contact.after(new ErrorReply("WRONGPASS no")));
         assertThat(events(picture(node(A, "", "0-16383")), picture(refusing), picture(refusing)))
                 .containsExactly("127.0.0.1:7000 refuses this tool: WRONGPASS no");
     }
