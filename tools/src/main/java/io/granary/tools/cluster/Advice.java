@@ -13,6 +13,7 @@ import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.problem.ProblemCode;
 import io.granary.tools.cluster.Contact.Lock;
+import io.granary.tools.cluster.Remedy.Action;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +35,11 @@ final class Advice {
 
     private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODES_FILE_FAILED, NODE_UNREACHABLE);
 
+    /** The problems whose usual remedy refers to the node that has them: "Make room on its disk". */
+    private static final Set<ProblemCode> WITH_OWN_REMEDY = Set.of(ProblemCode.HALTED, ProblemCode.SHUTTING_DOWN, AOF_FAILED,
+            ProblemCode.FAILOVER_WAITS, ProblemCode.SAVE_FAILED, NODES_FILE_FAILED, ProblemCode.REWRITE_FAILED, ProblemCode.MEMORY_SCARCE,
+            ProblemCode.MAXMEMORY_UNREACHABLE, ProblemCode.GROUP_FULL, ProblemCode.WRITES_THROTTLED, ProblemCode.REPLICA_SMALL,
+            ProblemCode.SHARED_STATE_UNSAVED, ProblemCode.OTHER_SITE_UNPAIRED);
     /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
@@ -51,60 +57,75 @@ final class Advice {
         this.survey = survey;
     }
 
-    /** The next step for a problem of a node, as a sentence without its full stop. */
-    String about(NodeReport node, NodeProblem problem) {
+    /** The next step for a problem of a node. */
+    Remedy about(NodeReport node, NodeProblem problem) {
+        Remedy usual = usual(problem);
         if (!node.reachable()) {
             // It has told no figures for a command, and would not run one. A pause of all commands also holds CLIENT UNPAUSE.
-            return problem.is(ProblemCode.PAUSED) ? "Wait for the end of the pause; only a restart ends it sooner" : problem.advice();
+            return problem.is(ProblemCode.PAUSED)
+                    ? specific(problem, "Wait for the end of the pause; only a restart ends it sooner") : usual;
         }
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
-            case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(problem.advice());
-            case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(problem.advice());
-            case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(problem.advice());
-            case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
-            case REPLICA_LINK -> forLink(node).orElse(problem.advice());
-            case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(problem.advice());
-            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
+            case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(usual);
+            case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(usual);
+            case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(usual);
+            case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(usual);
+            case REPLICA_LINK -> forLink(node).orElse(usual);
+            case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(usual);
+            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(usual);
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
-            case NODE_UNREACHABLE -> "Repair the network between " + node.address() + " and "
-                    + Phrases.addresses(involved.stream().filter(NodeReport::runs).toList());
-            case SLOTS_UNOWNED -> againstVotes().orElse("Run " + survey.command("fix", ""));
-            case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
-            case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
-            case MEMORY_FULL -> room(node);
-            case AOF_FAILED, NODES_FILE_FAILED -> stalled(List.of(node)).orElse(problem.advice());
-            case SAVE_FAILED -> stalled(List.of(node)).orElse(slowSave(node) + saveAgain(node, problem, "BGSAVE"));
-            case REWRITE_FAILED -> stalled(List.of(node)).orElse(saveAgain(node, problem, "BGREWRITEAOF"));
-            case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
+            case NODE_UNREACHABLE -> repairNetwork(node, problem, involved.stream().filter(NodeReport::runs).toList());
+            case SLOTS_UNOWNED -> againstVotes().orElse(assignSlots());
+            case NODE_LOGIN -> specific(problem, problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD"));
+            case PAUSED -> specific(problem, "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE"), node);
+            case MEMORY_FULL -> specific(problem, room(node), allHaveLimits() ? survey.answering() : List.of(node));
+            case AOF_FAILED, NODES_FILE_FAILED -> stalled(List.of(node)).orElse(usual);
+            case SAVE_FAILED -> stalled(List.of(node)).orElse(Remedy.own(slowSave(node) + saveAgain(node, problem, "BGSAVE")));
+            case REWRITE_FAILED -> stalled(List.of(node)).orElse(Remedy.own(saveAgain(node, problem, "BGREWRITEAOF")));
+            case REPLICA_SLOW -> largerBuffers(node, problem);
             case REPLICA_SMALL -> involved.stream().findFirst()
-                    .map(replica -> beforeLimit(List.of(replica), (double) node.maxMemory())
-                            + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
-                    .orElse(problem.advice());
-            case CERTIFICATE_EXPIRES -> "Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60");
-            case FOLLOWING_STALLED -> problem.number("refusal", 0) == 1
+                    .map(replica -> specific(problem, beforeLimit(List.of(replica), (double) node.maxMemory())
+                            + only(replica, "CONFIG SET maxmemory " + node.maxMemory()), replica, node.maxMemory()))
+                    .orElse(usual);
+            case CERTIFICATE_EXPIRES ->
+                    Remedy.own("Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60"));
+            case FOLLOWING_STALLED -> specific(problem, problem.number("refusal", 0) == 1
                     ? "Bring back the node that may have taken over, or run " + survey.command("take-over", "")
-                    : "It continues by itself when the cause has ended. To give up the move, run " + survey.command("following", "--stop");
+                    : "It continues by itself when the cause has ended. To give up the move, run " + survey.command("following", "--stop"),
+                    problem.number("refusal", 0));
             case SITE_UNCONFIRMED, SITE_CLOSED, SITE_SWITCHING, OTHER_SITE_SILENT, OTHER_SITE_UNPAIRED, STANDBY_MISSING, STANDBY_HELD,
                     STANDBY_BEHIND, STANDBY_COPYING, STANDBY_DIFFERS ->
-                    starting(survey.owners()).orElse(new SiteAdvice(survey, problem).text());
-            case null, default -> problem.advice();
+                    starting(survey.owners()).orElse(new SiteAdvice(survey, problem).remedy());
+            case null, default -> usual;
         };
+    }
+
+    static Remedy usual(NodeProblem problem) {
+        return Remedy.of(problem.isOneOf(WITH_OWN_REMEDY) ? Action.OWN : Action.USUAL, problem.advice(), problem.code());
+    }
+
+    static Remedy specific(NodeProblem problem, String text, Object... subjects) {
+        return Remedy.of(Action.SPECIFIC, text, problem.code(), List.of(subjects));
+    }
+
+    private static Remedy repairNetwork(NodeReport node, NodeProblem problem, List<NodeReport> others) {
+        return specific(problem, "Repair the network between " + node.address() + " and " + Phrases.addresses(others), node, others);
     }
 
     String only(NodeReport node, String command) {
         return survey.command("call", command + " --only-node " + node.address());
     }
 
-    private Optional<String> forLink(NodeReport replica) {
+    private Optional<Remedy> forLink(NodeReport replica) {
         return causedBy(replica, survey.find(replica.self().primaryId()).stream().toList()).or(() -> ifForgotten(replica));
     }
 
-    private Optional<String> ifForgotten(NodeReport replica) {
+    private Optional<Remedy> ifForgotten(NodeReport replica) {
         return replica.problems().stream().noneMatch(own -> own.is(ProblemCode.REPLICA_LINK) && own.number("forgotten", 0) == 1)
-                ? Optional.empty() : survey.find(replica.self().primaryId()).map(primary -> forgotten(replica, primary));
+                ? Optional.empty() : survey.find(replica.self().primaryId()).map(primary -> Remedy.own(forgotten(replica, primary)));
     }
 
     /** Both ways out if a primary refuses a replica with later writes. The calls begin at the replica, which surely knows both nodes. */
@@ -120,7 +141,7 @@ final class Advice {
     }
 
     /** While a disk hangs, its node casts no vote, cannot take over, and reports its last error although that may have passed. */
-    private Optional<String> stalled(List<NodeReport> nodes) {
+    private Optional<Remedy> stalled(List<NodeReport> nodes) {
         return root(nodes, Set.of(DISK_STALLED));
     }
 
@@ -138,23 +159,23 @@ final class Advice {
     // ---- problems that follow from others ----
 
     /** The node needs some others: they are down, or one of them all has a problem that explains why. */
-    private Optional<String> causedBy(NodeReport node, List<NodeReport> needed) {
+    private Optional<Remedy> causedBy(NodeReport node, List<NodeReport> needed) {
         List<NodeReport> all = Stream.concat(needed.stream(), Stream.of(node)).toList();
         return starting(needed).or(() -> root(all, ROOTS));
     }
 
-    private Optional<String> starting(List<NodeReport> needed) {
+    private Optional<Remedy> starting(List<NodeReport> needed) {
         List<NodeReport> down = needed.stream().filter(node -> !node.runs()).toList();
-        return down.isEmpty() ? Optional.empty() : Optional.of(Phrases.capitalized(start(down)));
+        return down.isEmpty() ? Optional.empty() : Optional.of(start(down));
     }
 
     /** The next step towards a majority of working primaries. */
-    private Optional<String> forMajority() {
+    private Optional<Remedy> forMajority() {
         return starting(survey.owners()).or(this::againstVotes).or(this::awaited);
     }
 
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */
-    Optional<String> againstVotes() {
+    Optional<Remedy> againstVotes() {
         return root(survey.reports(), AGAINST_VOTES).or(() -> stalled(survey.answering().stream().filter(this::takesPartInVotes).toList()));
     }
 
@@ -164,63 +185,69 @@ final class Advice {
     }
 
     /** Which running primaries do not reach each other, with the next step. */
-    Optional<String> partition() {
+    Optional<Remedy> partition() {
         return root(survey.primaries(), Set.of(NODE_UNREACHABLE));
     }
 
     /** A primary that waits for a node that is down counts as failed, so the others may lack a majority. */
-    private Optional<String> awaited() {
+    private Optional<Remedy> awaited() {
         return survey.complaints().filter(each -> each.node().reachable() && each.problem().is(ProblemCode.AWAITS_REPLICA))
-                .flatMap(each -> starting(survey.involved(each.problem())).map(start -> survey.sentence(each) + ". " + start).stream()).findFirst();
+                .flatMap(each -> starting(survey.involved(each.problem())).map(start -> start.after(each, survey)).stream()).findFirst();
     }
 
     /** A refused certificate or login explains a link that fails, so the network comes last. */
-    private Optional<String> root(List<NodeReport> nodes, Set<ProblemCode> codes) {
+    private Optional<Remedy> root(List<NodeReport> nodes, Set<ProblemCode> codes) {
         return nodes.stream().flatMap(node -> node.problems().stream().map(problem -> new Complaint(node, problem)))
                 .filter(root -> root.problem().isOneOf(codes))
                 .filter(root -> !root.problem().is(NODE_UNREACHABLE)
                         || survey.involved(root.problem()).stream().anyMatch(other -> other.runs() && nodes.contains(other)))
                 .min(Comparator.comparing(root -> root.problem().is(NODE_UNREACHABLE)))
-                .map(root -> survey.sentence(root) + ". " + about(root.node(), root.problem()));
+                .map(root -> about(root.node(), root.problem()).after(root, survey));
     }
 
     // ---- nodes that are down ----
 
     /**
-     * A clause that tells to start these nodes, and what to do if that is impossible. If one of them owns slots, it names all nodes that are
+     * Tells to start these nodes, and what to do if that is impossible. If one of them owns slots, it names all nodes that are
      * down: a replica that has just started does not take over, a primary that has just started waits for its replicas, and a former primary
      * may have the only copy of the data.
      */
-    String start(List<NodeReport> needed) {
+    Remedy start(List<NodeReport> needed) {
         boolean owners = needed.stream().anyMatch(node -> !node.slots().isEmpty());
         List<NodeReport> down = owners ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
         String command = survey.caller().start();
-        String start = "start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
+        String start = "Start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
         NodeReport first = down.getFirst();
         if (survey.answering().isEmpty() || !first.hasEntry()) {
-            return start;
+            return Remedy.of(Action.START_NODES, start, down);
         }
         if (!survey.isCluster()) {
-            return start + survey.successor(first).map(replica -> "; if " + first.address() + " or its data is lost for good, run "
-                    + only(replica, "REPLICAOF NO ONE")).orElse("");
+            return survey.successor(first).map(replica -> Remedy.own(start + "; if " + first.address()
+                    + " or its data is lost for good, run " + only(replica, "REPLICAOF NO ONE")))
+                    .orElse(Remedy.of(Action.START_NODES, start, down));
         }
         String lost = down.size() == 1 ? "it is" : owners ? "they are" : first.address() + " is";
-        return start + "; if " + lost + " lost for good, run "
-                + (owners ? survey.command("fix", "--fix-with-unreachable-primaries") : survey.command("del-node", first.address().toString()));
+        return Remedy.of(Action.START_NODES, start + "; if " + lost + " lost for good, run " + (owners
+                ? survey.command("fix", "--fix-with-unreachable-primaries") : survey.command("del-node", first.address().toString())),
+                down);
     }
 
-    private String moreReplicas(NodeReport primary, NodeProblem problem) {
+    private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {
         List<NodeReport> replicas = survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
         // no node can join while some members do not reach each other
         return causedBy(primary, replicas).or(this::againstVotes).orElseGet(() -> {
             List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();
             if (!syncing.isEmpty()) {
-                return "Wait for the sync of " + Phrases.addresses(syncing);
+                return awaitSync(syncing);
             }
-            return !survey.isCluster() ? problem.advice()
-                    : "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
-                            + addReplica(primary);
+            return !survey.isCluster() ? usual(problem) : Remedy.of(Action.ADD_REPLICA,
+                    "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
+                            + addReplica(primary), primary, primary.zone());
         });
+    }
+
+    static Remedy awaitSync(List<NodeReport> replicas) {
+        return Remedy.of(Action.AWAIT_SYNC, "Wait for the sync of " + Phrases.addresses(replicas), replicas);
     }
 
     String addReplica(NodeReport primary) {
@@ -236,24 +263,27 @@ final class Advice {
     }
 
     /** For nodes that run, but do not tell their state to the user of this tool, all for the same reason. */
-    String entrance(List<NodeReport> nodes, Lock lock) {
+    Remedy entrance(List<NodeReport> nodes, Lock lock) {
         NodeReport node = nodes.getFirst();
         String rescue = survey.caller().rescue();
         if (lock == Lock.RIGHTS) {
-            return "Log in as another user (--user NAME --askpass)" + (rescue.isEmpty() ? "" : ", or give this one all rights: " + rescue);
+            return Remedy.of(Action.LOG_IN, "Log in as another user (--user NAME --askpass)"
+                    + (rescue.isEmpty() ? "" : ", or give this one all rights: " + rescue), lock);
         }
         if (lock == Lock.CERTIFICATE) {
-            return "Give the node and this tool (--cacert, --cert, --key) valid certificates of an authority that both trust";
+            return Remedy.of(Action.LOG_IN,
+                    "Give the node and this tool (--cacert, --cert, --key) valid certificates of an authority that both trust", lock);
         }
         if (!survey.answering().isEmpty()) {
             // One call reaches all nodes that have the same password. The others refuse it, and need no change.
             boolean one = nodes.size() == 1;
-            return (one ? "Give it the password of the other nodes: log in with its own" : "Give them the password of the other nodes: log in "
+            return Remedy.own((one ? "Give it the password of the other nodes: log in with its own"
+                    : "Give them the password of the other nodes: log in "
                     + "with their own, which only they accept") + ", and run " + survey.caller().program() + " call " + node.address()
                     + " CONFIG SET requirepass PASSWORD masterauth PASSWORD" + (one ? " --only-node " + node.address() : "")
-                    + survey.caller().options().replace(" --askpass", "") + " --askpass";
+                    + survey.caller().options().replace(" --askpass", "") + " --askpass");
         }
-        return lock == Lock.WRONG_PASSWORD ? "Log in with the present password (--askpass)" : "";
+        return lock == Lock.WRONG_PASSWORD ? Remedy.of(Action.LOG_IN, "Log in with the present password (--askpass)", lock) : Remedy.NONE;
     }
 
     // ---- memory ----
@@ -267,9 +297,13 @@ final class Advice {
         return raisedLimit(full);
     }
 
+    private boolean allHaveLimits() {
+        return survey.answering().stream().allMatch(node -> node.maxMemory() > 0);
+    }
+
     private String raisedLimit(NodeReport full) {
         // a node without a limit must not get one
-        boolean limited = survey.answering().stream().allMatch(node -> node.maxMemory() > 0);
+        boolean limited = allHaveLimits();
         List<NodeReport> nodes = limited ? survey.answering() : List.of(full);
         long most = nodes.stream().mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
         double wanted = Math.ceil(most * MORE / MB) * MB;
@@ -283,11 +317,12 @@ final class Advice {
         return largerMachines(nodes, (double) MemoryAdvice.neededBytes((long) maxMemory)).orElse("If the machine has free memory, run ");
     }
 
-    private String largerBuffers(NodeReport primary, long waitingBytes) {
-        double bytes = 2.0 * waitingBytes;
+    private Remedy largerBuffers(NodeReport primary, NodeProblem problem) {
+        double bytes = 2.0 * problem.number("waiting-bytes", 0);
         double backlog = Math.max(bytes, (double) primary.info().number("repl_backlog_size"));
-        return largerMachines(survey.answering(), backlog / BACKLOG_SHARE).orElse("Run ") + survey.command("call",
-                "CONFIG SET client-output-buffer-limit 'replica " + mb(bytes) + " " + mb(bytes) + " 60' repl-backlog-size " + mb(backlog));
+        return specific(problem, largerMachines(survey.answering(), backlog / BACKLOG_SHARE).orElse("Run ") + survey.command("call",
+                "CONFIG SET client-output-buffer-limit 'replica " + mb(bytes) + " " + mb(bytes) + " 60' repl-backlog-size " + mb(backlog)),
+                mb(bytes), mb(backlog));
     }
 
     /** The step before a command, if the system would kill some of the nodes with the new setting. */
@@ -309,13 +344,17 @@ final class Advice {
 
     // ---- slots and keys ----
 
-    String closeSlots() {
-        return "Unless a move is running, run " + survey.command("fix", "");
+    Remedy assignSlots() {
+        return Remedy.of(Action.ASSIGN_SLOTS, "Run " + survey.command("fix", ""));
     }
 
-    String undo() {
+    Remedy closeSlots() {
+        return Remedy.of(Action.CLOSE_SLOTS, "Unless a move is running, run " + survey.command("fix", ""));
+    }
+
+    Remedy undo() {
         long bytes = survey.answering().stream().mapToLong(node -> node.info().number("mem_flushed_keys")).sum();
-        return "If this was a mistake, run " + survey.command("undo", "")
-                + (bytes < FLUSHED_BYTES_MIN ? "" : ". If not, " + survey.command("call", "MEMORY PURGE") + " frees " + mb((double) bytes));
+        return Remedy.own("If this was a mistake, run " + survey.command("undo", "") + (bytes < FLUSHED_BYTES_MIN ? ""
+                : ". If not, " + survey.command("call", "MEMORY PURGE") + " frees " + mb((double) bytes)));
     }
 }

@@ -84,7 +84,7 @@ public final class Checkup {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
             findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + contact.reason(),
-                    contact instanceof Contact.LockedOut out ? new Advice(survey).entrance(nodes, out.lock()) : "",
+                    contact instanceof Contact.LockedOut out ? new Advice(survey).entrance(nodes, out.lock()) : Remedy.NONE,
                     addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
         });
     }
@@ -92,7 +92,7 @@ public final class Checkup {
     private void nodesDown() {
         for (NodeReport node : survey.down()) {
             findings.add(Finding.of(Kind.NODE_DOWN, node, node.address() + " does not answer: " + node.problem())
-                    .then(Phrases.capitalized(new Advice(survey).start(List.of(node))))
+                    .then(new Advice(survey).start(List.of(node)))
                     .with(node.slots().intersects(availability.unserved()) ? Urgency.OWNER_DOWN : Urgency.NODE_DOWN));
         }
     }
@@ -102,11 +102,12 @@ public final class Checkup {
         SlotSet several = survey.coveredTwice();
         if (!uncovered.isEmpty()) {
             findings.add(new Finding(Kind.SLOT_UNCOVERED, slots(uncovered) + " without an owner" + (survey.down().isEmpty() ? "" : " that answers"),
-                    "", List.of(), uncovered).with(Urgency.NO_OWNER));
+                    Remedy.NONE, List.of(), uncovered).with(Urgency.NO_OWNER));
         }
         if (!several.isEmpty()) {
             List<String> owners = addresses(survey.primaries().stream().filter(primary -> primary.slots().intersects(several)).toList());
-            findings.add(new Finding(Kind.SLOT_OWNERS, slots(several) + " with several owners: " + String.join(", ", owners), "", owners, several));
+            findings.add(new Finding(Kind.SLOT_OWNERS, slots(several) + " with several owners: " + String.join(", ", owners),
+                    Remedy.NONE, owners, several));
         }
     }
 
@@ -169,7 +170,7 @@ public final class Checkup {
     private void builds(List<NodeReport> nodes) {
         if (nodes.stream().map(NodeReport::build).distinct().count() > 1) {
             findings.add(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
-                    "Install one version on all machines, and restart the other nodes with it", addresses(nodes), SlotSet.EMPTY));
+                    Remedy.own("Install one version on all machines, and restart the other nodes with it"), addresses(nodes), SlotSet.EMPTY));
         }
     }
 
@@ -189,7 +190,7 @@ public final class Checkup {
         long days = (now - survey.lastBackup()) / Guesses.SECONDS_A_DAY;
         if (survey.lastBackup() > 0 && days >= DAYS_BETWEEN_BACKUPS) {
             findings.add(new Finding(Kind.BACKUP_OLD, "the last backup is " + days + " days old",
-                    "Run " + survey.command("backup", "backup-$(date +%F)"), List.of(), SlotSet.EMPTY));
+                    Remedy.own("Run " + survey.command("backup", "backup-$(date +%F)")), List.of(), SlotSet.EMPTY));
         }
     }
 

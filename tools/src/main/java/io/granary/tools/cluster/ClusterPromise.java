@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.node.config.Promise;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
+import io.granary.tools.cluster.Remedy.Action;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -86,7 +87,8 @@ public final class ClusterPromise {
         List<Finding> found = new ArrayList<>();
         for (NodeReport node : survey.answering()) {
             weakness(node).ifPresent(text -> found.add(Finding.of(Kind.PROMISE_SHORT, node, text).then(
-                    NodePromise.of(node).isEmpty() ? "Start it with Granary 0.3" : "Run " + survey.command("promise", advisedPosition()))));
+                    NodePromise.of(node).isEmpty() ? Remedy.of(Action.UPGRADE, "Start it with Granary 0.3")
+                            : Remedy.of(Action.SET_PROMISE, "Run " + survey.command("promise", advisedPosition())))));
         }
         owners().forEach(primary -> lessDurableReplicas(primary).forEach(replica -> found.add(lessDurable(replica, primary))));
         return found;
@@ -100,8 +102,8 @@ public final class ClusterPromise {
     private Finding lessDurable(NodeReport replica, NodeReport primary) {
         return Finding.of(Kind.PROMISE_SHORT, replica, replica.address() + " has weaker persistence than its primary " + primary.address()
                         + ": its writes are " + Durability.of(replica).text)
-                .then("Put these settings into its configuration, and run "
-                        + new Advice(survey).only(replica, "CONFIG SET " + Durability.of(primary).settings));
+                .then(Remedy.own("Put these settings into its configuration, and run "
+                        + new Advice(survey).only(replica, "CONFIG SET " + Durability.of(primary).settings)));
     }
 
     private String advisedPosition() {

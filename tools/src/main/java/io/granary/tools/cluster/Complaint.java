@@ -1,4 +1,4 @@
 package io.granary.tools.cluster;
 
 /** A problem with the node that has it. */
-record Complaint(NodeReport node, NodeProblem problem) {}
+public record Complaint(NodeReport node, NodeProblem problem) {}

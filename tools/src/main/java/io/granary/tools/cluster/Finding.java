@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind the kind of the problem, for programs
  * @param text a description for people
- * @param next what an operator should do, as a sentence without its full stop. A command stands at its end; empty if there is no advice
  * @param nodes the addresses of the affected nodes
  * @param slots the affected slots; empty if the problem does not concern slots
  * @param source what a node has reported; null if only several nodes together show the problem
  */
-public record Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots, Urgency urgency, @Nullable NodeProblem source) {
+public record Finding(
+        Kind kind, String text, Remedy remedy, List<String> nodes, SlotSet slots, Urgency urgency, @Nullable Complaint source) {
 
     /** The order in which an operator should act. */
     public static final Comparator<Finding> MOST_URGENT_FIRST =
@@ -118,8 +118,8 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
     }
 
     /** A finding that is not urgent. */
-    public Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots) {
-        this(kind, text, next, nodes, slots, Urgency.NONE, null);
+    public Finding(Kind kind, String text, Remedy remedy, List<String> nodes, SlotSet slots) {
+        this(kind, text, remedy, nodes, slots, Urgency.NONE, null);
     }
 
     static Finding of(Kind kind, NodeReport node, String text) {
@@ -127,43 +127,49 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
     }
 
     static Finding of(Kind kind, NodeReport node, String text, SlotSet slots) {
-        return new Finding(kind, text, "", List.of(node.address().toString()), slots);
+        return new Finding(kind, text, Remedy.NONE, List.of(node.address().toString()), slots);
     }
 
     /** The same with advice. */
-    Finding then(String advice) {
+    Finding then(Remedy advice) {
         return new Finding(kind, text, advice, nodes, slots, urgency, source);
     }
 
     /** The same with another description. */
     Finding saying(String other) {
-        return new Finding(kind, other, next, nodes, slots, urgency, source);
+        return new Finding(kind, other, remedy, nodes, slots, urgency, source);
     }
 
     /** The same with another urgency. */
     Finding with(Urgency other) {
-        return new Finding(kind, text, next, nodes, slots, other, source);
+        return new Finding(kind, text, remedy, nodes, slots, other, source);
+    }
+
+    /** What an operator should do, as a sentence without its full stop; empty if there is no advice. */
+    public String next() {
+        return remedy.text();
     }
 
     /** The description and the advice, without the last full stop, so that a command at the end can be copied. */
     public String withAdvice() {
-        return next.isEmpty() ? text : text + (text.endsWith(".") ? " " : ". ") + next;
+        return next().isEmpty() ? text : text + (text.endsWith(".") ? " " : ". ") + next();
     }
 
     /** The code of PROBLEMS, or the kind of a finding that no single node has reported. */
     public String code() {
-        return source == null ? kind.label() : source.code();
+        return source == null ? kind.label() : source.problem().code();
     }
 
     /** What clients suffer. */
     public Effect effect() {
-        return source != null ? source.effect() : urgency == Urgency.OWNER_DOWN || kind == Kind.SLOT_UNCOVERED ? Effect.NO_SERVICE
+        return source != null ? source.problem().effect()
+                : urgency == Urgency.OWNER_DOWN || kind == Kind.SLOT_UNCOVERED ? Effect.NO_SERVICE
                 : isProblem() ? Effect.AT_RISK : Effect.NONE;
     }
 
     /** When the node noticed the problem, as Unix time; 0 if that is not known. */
     public long sinceMs() {
-        return source == null ? 0 : source.sinceMs();
+        return source == null ? 0 : source.problem().sinceMs();
     }
 
     /** Whether this problem makes the cluster unhealthy. */

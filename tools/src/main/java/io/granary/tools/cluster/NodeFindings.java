@@ -68,7 +68,7 @@ final class NodeFindings {
         List<String> affected = aboutOthers ? first.problem().nodes() : addresses(complaints);
         SlotSet slots = complaints.stream().map(complaint -> complaint.problem().slots()).reduce(SlotSet.EMPTY, SlotSet::plus);
         findings.add(new Finding(statement.kind, survey.sentence(first), advice.about(first.node(), first.problem()),
-                affected, slots, urgency(first), first.problem()));
+                affected, slots, urgency(first), first));
     }
 
     private static List<String> addresses(List<Complaint> complaints) {
@@ -134,7 +134,7 @@ final class NodeFindings {
         if (!emptied.isEmpty()) {
             long keys = emptied.stream().mapToLong(complaint -> complaint.problem().number("keys", 0)).sum();
             findings.add(new Finding(Kind.KEYS_FLUSHED, "FLUSHALL or FLUSHDB has just deleted " + Phrases.count(keys, "key", "keys"),
-                    advice.undo(), addresses(emptied), SlotSet.EMPTY, Urgency.DEADLINE, emptied.getFirst().problem()));
+                    advice.undo(), addresses(emptied), SlotSet.EMPTY, Urgency.DEADLINE, emptied.getFirst()));
         }
     }
 
@@ -144,7 +144,8 @@ final class NodeFindings {
         for (OpenSlot open : node.self().open()) {
             ends.merge((open.importing() ? "imports from " : "migrates to ") + survey.name(open.peerId()), SlotSet.of(open.slot()), SlotSet::plus);
         }
-        NodeProblem told = node.problems().stream().filter(problem -> problem.is(SLOT_OPEN)).findFirst().orElse(null);
+        Complaint told = node.problems().stream().filter(problem -> problem.is(SLOT_OPEN)).findFirst()
+                .map(problem -> new Complaint(node, problem)).orElse(null);
         ends.forEach((end, slots) -> findings.add(new Finding(Kind.SLOT_OPEN, Checkup.slots(slots) + " left open: " + node.address() + " " + end,
                 advice.closeSlots(), List.of(node.address().toString()), slots, Urgency.NONE, told)));
     }

@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import io.granary.gossip.ReplicaPriority;
 import io.granary.tools.cluster.NodePromise.Quorum;
+import io.granary.tools.cluster.Remedy.Action;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +26,7 @@ final class Outage {
     private final Advice advice;
 
     /** Why the cluster would not go on, and the next step against that. */
-    record Harm(String reason, String next) {}
+    record Harm(String reason, Remedy next) {}
 
     /** @param place the name of what is lost */
     Outage(Survey survey, FailureDomain domain, String place) {
@@ -49,8 +50,8 @@ final class Outage {
         if (survey.answering().stream().allMatch(this::isLost)) {
             // other machines cannot reach the nodes of granary up
             return harm.map(first -> new Harm("all nodes run there", !survey.caller().local() ? first.next
-                    : "For a cluster that does, start six empty nodes on three machines, and run " + survey.caller().program()
-                            + " create NEW-HOST:PORT... --replicas 1"));
+                    : Remedy.own("For a cluster that does, start six empty nodes on three machines, and run " + survey.caller().program()
+                            + " create NEW-HOST:PORT... --replicas 1")));
         }
         return harm;
     }
@@ -73,14 +74,14 @@ final class Outage {
 
     private Harm tooFewVoters() {
         return new Harm("an automatic failover needs three primaries with slots, and the cluster has " + voters.size(),
-                survey.primaries().size() >= VOTERS_LEAST ? rebalance() : startWithout("a primary") + advice.addPrimary());
+                survey.primaries().size() >= VOTERS_LEAST ? rebalance() : Remedy.own(startWithout("a primary") + advice.addPrimary()));
     }
 
     /** The switch may forbid to give slots to a primary without a replica. */
-    private String rebalance() {
+    private Remedy rebalance() {
         ClusterPromise promise = new ClusterPromise(survey);
         return survey.primaries().stream().filter(primary -> promise.refusedWrites(primary, survey.replicasOf(primary)).isPresent())
-                .findFirst().map(this::oneMoreReplica).orElse("Run " + survey.command("rebalance", "--use-empty-primaries"));
+                .findFirst().map(this::oneMoreReplica).orElse(Remedy.own("Run " + survey.command("rebalance", "--use-empty-primaries")));
     }
 
     private long votersIn(String other) {
@@ -94,8 +95,8 @@ final class Outage {
         NodeReport first = voters.stream().filter(this::isLost).findFirst().orElseThrow();
         return Optional.of(new Harm(
                 "it has " + votersIn(place) + " of the " + voters.size() + " primaries, and a failover needs most of them",
-                relief().map(replica -> "Run " + survey.command("failover", replica.address().toString()))
-                        .orElse(startWithout("a primary") + advice.addReplica(first))));
+                Remedy.own(relief().map(replica -> "Run " + survey.command("failover", replica.address().toString()))
+                        .orElse(startWithout("a primary") + advice.addReplica(first)))));
     }
 
     /**
@@ -154,7 +155,7 @@ final class Outage {
         List<NodeReport> abstaining = left.stream().filter(Outage::abstains).toList();
         return abstaining.stream().findFirst().filter(_ -> counted > 0 || abstaining.size() == left.size())
                 .map(replica -> new Harm("the replica " + replica.address() + " has cluster-replica-no-failover yes",
-                        "Run " + advice.only(replica, "CONFIG SET cluster-replica-no-failover no")));
+                        Remedy.own("Run " + advice.only(replica, "CONFIG SET cluster-replica-no-failover no"))));
     }
 
     private Optional<Harm> withoutWrites(NodeReport primary) {
@@ -172,7 +173,7 @@ final class Outage {
         long counted = ClusterPromise.counted(primary);
         if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
             return Optional.of(new Harm(refusal + "while it waits for a silent replica",
-                    "Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes")));
+                    Remedy.own("Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes"))));
         }
         return Optional.empty();
     }
@@ -183,18 +184,22 @@ final class Outage {
     }
 
     /** The cheapest step towards a further replica. A former primary that is down does not show its shard. */
-    private String oneMoreReplica(NodeReport primary) {
+    private Remedy oneMoreReplica(NodeReport primary) {
         List<NodeReport> down = survey.down().stream()
                 .filter(node -> node.hasEntry() && (node.isPrimary() || node.self().primaryId().equals(primary.id()))).toList();
         if (!down.isEmpty()) {
-            return Phrases.capitalized(advice.start(down));
+            return advice.start(down);
         }
         List<NodeReport> syncing = remaining(ClusterPromise.eligible(survey, primary)).stream()
                 .filter(replica -> !usable(primary).contains(replica)).toList();
         if (!syncing.isEmpty()) {
-            return "Wait for the sync of " + Phrases.addresses(syncing);
+            return Advice.awaitSync(syncing);
         }
-        return ReplicaExchange.plan(survey).stream().anyMatch(exchange -> exchange.primaryOfOther().equals(primary))
-                ? "Run " + survey.command("rebalance", "--zones") : startWithout("a node of this shard") + advice.addReplica(primary);
+        if (ReplicaExchange.plan(survey).stream().anyMatch(exchange -> exchange.primaryOfOther().equals(primary))) {
+            return Remedy.own("Run " + survey.command("rebalance", "--zones"));
+        }
+        // only for a local cluster does the text name no place
+        return Remedy.of(survey.caller().local() ? Action.ADD_REPLICA : Action.OWN,
+                startWithout("a node of this shard") + advice.addReplica(primary), primary, "");
     }
 }

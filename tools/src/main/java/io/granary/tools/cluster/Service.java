@@ -5,18 +5,19 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The first line of {@code status}, {@code check}, {@code top} and the dashboard: what clients get, and the most urgent step of the operator.
  *
  * @param text a sentence without its full stop: {@code No client is served for 5,461 slots; start 10.0.0.1:7001; if it is lost for good, ...}
+ * @param shown the finding that the text contains as a whole; null if there is none
+ * @param remedy the step with which the text ends
  */
-public record Service(Level level, String text) {
+public record Service(Level level, String text, @Nullable Finding shown, Remedy remedy) {
 
     /** A cluster may have these for good, by intention. */
     private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT, Kind.BUILDS_DIFFER);
@@ -39,20 +40,32 @@ public record Service(Level level, String text) {
         Survey members = survey.members();
         Optional<Finding> task = findings.stream().filter(finding -> !NO_TASKS.contains(finding.kind())).findFirst();
         if (members.isLocked()) {
-            return new Service(Level.DEGRADED, task.orElseThrow().withAdvice());
+            return showing(Level.DEGRADED, "", task.orElseThrow());
         }
         Availability availability = Availability.of(members);
         List<String> failures = failures(members, availability);
         if (!failures.isEmpty()) {
-            return new Service(Level.INTERRUPTED,
-                    Phrases.capitalized(String.join(", and ", failures)) + task.map(first -> nextStep(members, first)).orElse(""));
+            String failure = Phrases.capitalized(String.join(", and ", failures));
+            return task.map(first -> interrupted(members, failure, first))
+                    .orElse(new Service(Level.INTERRUPTED, failure, null, Remedy.NONE));
         }
         String served = served(members);
-        List<NodeReport> down = members.down();
-        return task.map(first -> new Service(Level.DEGRADED, served + (first.urgency() == Urgency.NODE_DOWN
-                        ? "; " + Phrases.count(down.size(), "node is", "nodes are") + " down: " + new Advice(members).start(down)
-                        : ", but " + first.withAdvice())))
-                .orElse(new Service(Level.COMPLETE, served));
+        if (task.isEmpty()) {
+            return new Service(Level.COMPLETE, served, null, Remedy.NONE);
+        }
+        if (task.get().urgency() != Urgency.NODE_DOWN) {
+            return showing(Level.DEGRADED, served + ", but ", task.get());
+        }
+        String down = Phrases.count(members.down().size(), "node is", "nodes are") + " down: ";
+        return advising(Level.DEGRADED, served + "; " + down, new Advice(members).start(members.down()));
+    }
+
+    private static Service showing(Level level, String beginning, Finding finding) {
+        return new Service(level, beginning + finding.withAdvice(), finding, finding.remedy());
+    }
+
+    private static Service advising(Level level, String beginning, Remedy remedy) {
+        return new Service(level, beginning + remedy.clause(), null, remedy);
     }
 
     /** A primary that refuses this tool may also refuse its clients. */
@@ -66,17 +79,12 @@ public record Service(Level level, String text) {
 
     /** The findings that this line does not contain. An advice that this line or an earlier finding gives is not repeated. */
     public List<Finding> besides(List<Finding> findings) {
-        List<String> said = new ArrayList<>(List.of(text.toLowerCase(Locale.ROOT)));
+        List<Remedy> given = new ArrayList<>(List.of(remedy));
         List<Finding> others = new ArrayList<>();
         for (Finding finding : findings) {
-            // the advice for a consequence names its cause, and ends with the advice for the cause
-            String next = findings.stream().map(Finding::next).filter(step -> !step.isEmpty() && finding.next().endsWith(step))
-                    .min(Comparator.comparingInt(String::length)).orElse("").toLowerCase(Locale.ROOT);
-            // "its disk" means another disk in each finding
-            boolean repeated = !next.contains(" its ") && said.stream().anyMatch(earlier -> earlier.endsWith(next));
-            if (!text.contains(finding.text())) {
-                others.add(repeated ? finding.then("") : finding);
-                said.add(next);
+            if (!finding.equals(shown) && remedy.causes().stream().noneMatch(cause -> cause.equals(finding.source()))) {
+                others.add(given.stream().anyMatch(finding.remedy()::repeats) ? finding.then(Remedy.NONE) : finding);
+                given.add(finding.remedy());
             }
         }
         return others;
@@ -125,15 +133,24 @@ public record Service(Level level, String text) {
                 : " for " + Phrases.count(slots.size(), "slot", "slots") + (slots.intersects(standalone) ? " and at the standalone port" : "");
     }
 
-    private static String nextStep(Survey survey, Finding first) {
-        Advice advice = new Advice(survey);
+    /** @param failure what clients suffer */
+    private static Service interrupted(Survey survey, String failure, Finding first) {
         return switch (first.urgency()) {
-            case LOCKED_OUT, DEADLINE -> ". Also, " + first.withAdvice();
-            // Without votes, no slot gets another owner. A node that is down may own the slots, or have their keys.
-            case OWNER_DOWN, NO_OWNER -> advice.againstVotes().map(reason -> ": " + reason).orElseGet(() -> "; " + (survey.down().isEmpty()
-                    ? Phrases.count(first.slots().size(), "slot has", "slots have") + " no owner: run " + survey.command("fix", "")
-                    : advice.start(survey.down())));
-            default -> ": " + first.withAdvice();
+            case LOCKED_OUT, DEADLINE -> showing(Level.INTERRUPTED, failure + ". Also, ", first);
+            case OWNER_DOWN, NO_OWNER -> withoutOwner(survey, failure, first.slots());
+            default -> showing(Level.INTERRUPTED, failure + ": ", first);
         };
+    }
+
+    /** Without votes, no slot gets another owner. A node that is down may own the slots, or have their keys. */
+    private static Service withoutOwner(Survey survey, String failure, SlotSet slots) {
+        Advice advice = new Advice(survey);
+        Remedy votes = advice.againstVotes().orElse(null);
+        if (votes != null) {
+            return new Service(Level.INTERRUPTED, failure + ": " + votes.text(), null, votes);
+        }
+        String unowned = Phrases.count(slots.size(), "slot has", "slots have") + " no owner: ";
+        return survey.down().isEmpty() ? advising(Level.INTERRUPTED, failure + "; " + unowned, advice.assignSlots())
+                : advising(Level.INTERRUPTED, failure + "; ", advice.start(survey.down()));
     }
 }

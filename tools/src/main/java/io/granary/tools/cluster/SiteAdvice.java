@@ -24,37 +24,44 @@ final class SiteAdvice {
         other = problem.facts().getOrDefault("other", "HOST:PORT");
     }
 
-    /** A sentence without its full stop. */
-    String text() {
+    Remedy remedy() {
         return switch (problem.known()) {
-            case SITE_UNCONFIRMED -> cause().orElse("Wait for the answer of that site. If it lasts, run " + there("status", ""));
-            case SITE_CLOSED -> cause().orElse("Give your applications the address of that site. To save the writes that it lacks, and to "
-                    + "follow it, run " + survey.command("rejoin", surplus()));
+            case SITE_UNCONFIRMED -> cause().orElse(step("Wait for the answer of that site. If it lasts, run " + there("status", "")));
+            case SITE_CLOSED -> cause().orElse(step("Give your applications the address of that site. To save the writes that it lacks, "
+                    + "and to follow it, run " + survey.command("rejoin", surplus())));
             case SITE_SWITCHING -> problem.number("epoch", 0) == 0
-                    ? "Unless granary follow is running, run " + pairing(other, here())
-                    : cause().orElse("Wait some seconds. If it lasts although " + other + " is active, run " + survey.command("rejoin", surplus()));
-            case OTHER_SITE_SILENT -> "Start the site of " + other + ", or repair the line to it; " + withoutOtherSite();
+                    ? step("Unless granary follow is running, run " + pairing(other, here()))
+                    : cause().orElse(step("Wait some seconds. If it lasts although " + other + " is active, run "
+                            + survey.command("rejoin", surplus())));
+            case OTHER_SITE_SILENT -> step("Start the site of " + other + ", or repair the line to it; " + withoutOtherSite());
             case OTHER_SITE_UNPAIRED -> withStranger();
-            case STANDBY_MISSING -> "To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus());
-            case STANDBY_BEHIND -> "It continues by itself when the cause has ended. To check that site, run " + there("status", "");
-            case STANDBY_HELD -> "To keep these keys, run " + atStandby("take-over", "--lost") + "; to give them up, run "
-                    + atStandby("following", "--copy-again");
-            case STANDBY_COPYING -> "Wait for the copy; " + survey.command("following", "") + " shows how far it is";
-            case STANDBY_DIFFERS -> problem.advice() + forPromise();
-            case null, default -> problem.advice();
+            case STANDBY_MISSING ->
+                    step("To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus()));
+            case STANDBY_BEHIND -> step("It continues by itself when the cause has ended. To check that site, run " + there("status", ""));
+            case STANDBY_HELD -> step("To keep these keys, run " + atStandby("take-over", "--lost") + "; to give them up, run "
+                    + atStandby("following", "--copy-again"));
+            case STANDBY_COPYING -> step("Wait for the copy; " + survey.command("following", "") + " shows how far it is");
+            case STANDBY_DIFFERS -> lackedPromise()
+                    .map(word -> Advice.specific(problem, problem.advice() + "; for the promise, run " + atStandby("promise", word), word))
+                    .orElse(Advice.usual(problem));
+            case null, default -> Advice.usual(problem);
         };
     }
 
-    /** Only the owner of slot 0 knows whether the other site answers. */
-    private Optional<String> cause() {
-        return survey.complaints().filter(each -> each.problem().isOneOf(OF_OTHER_SITE)).findFirst()
-                .map(root -> survey.sentence(root) + ". " + new SiteAdvice(survey, root.problem()).text());
+    private Remedy step(String text) {
+        return Advice.specific(problem, text, other, state(), problem.number("epoch", 0));
     }
 
-    private String forPromise() {
+    /** Only the owner of slot 0 knows whether the other site answers. */
+    private Optional<Remedy> cause() {
+        return survey.complaints().filter(each -> each.problem().isOneOf(OF_OTHER_SITE)).findFirst()
+                .map(root -> new SiteAdvice(survey, root.problem()).remedy().after(root, survey));
+    }
+
+    private Optional<String> lackedPromise() {
         String lacks = problem.facts().getOrDefault("lacks", "");
         return Stream.of(Promise.ZONES, Promise.ON).map(Promise::word).filter(word -> lacks.contains(Promise.DIRECTIVE + " " + word))
-                .findFirst().map(word -> "; for the promise, run " + atStandby("promise", word)).orElse("");
+                .findFirst();
     }
 
     private String withoutOtherSite() {
@@ -65,13 +72,14 @@ final class SiteAdvice {
         };
     }
 
-    private String withStranger() {
+    private Remedy withStranger() {
         String end = survey.command("following", "--stop");
         return switch (state()) {
-            case "active" -> "If it is empty or still the standby, run " + pairing(here(), other) + "; to go on without a standby, run " + end;
-            case "unconfirmed" -> "If it has not taken over, run " + survey.command("following", "--open");
-            default -> "If it has lost its data, run " + survey.command("take-over", "--lost") + "; if it has lost only the login, run "
-                    + pairing(other, here()) + "; if it has ended the pair, run " + end;
+            case "active" -> step("If it is empty or still the standby, run " + pairing(here(), other)
+                    + "; to go on without a standby, run " + end);
+            case "unconfirmed" -> step("If it has not taken over, run " + survey.command("following", "--open"));
+            default -> Remedy.own("If it has lost its data, run " + survey.command("take-over", "--lost")
+                    + "; if it has lost only the login, run " + pairing(other, here()) + "; if it has ended the pair, run " + end);
         };
     }
 

@@ -202,7 +202,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** Which running primaries do not reach each other, and what to do; empty if all do. */
     public Optional<String> partition() {
-        return new Advice(this).partition();
+        return new Advice(this).partition().map(Remedy::text);
     }
 
     /** The nodes that answer nothing. */

@@ -13,9 +13,9 @@ import java.util.Optional;
  *
  * @param survived {@code node}, {@code machine} and {@code zone}, as far as the cluster survives the loss of any one
  * @param text continues "Survives:": {@code the loss of any one machine}
- * @param next the next step towards surviving more, with a command at its end; empty if there is none
+ * @param warning the warning of {@code check}, with the next step towards surviving more; empty if the operator has nothing to improve
  */
-public record Survival(List<String> survived, String text, String next) {
+public record Survival(List<String> survived, String text, Optional<Finding> warning) {
 
     /** Empty for servers without a cluster, and if no member answers. */
     public static Optional<Survival> of(Survey survey) {
@@ -25,7 +25,7 @@ public record Survival(List<String> survived, String text, String next) {
         }
         boolean whole = members.coveredSlots() == Slot.COUNT && members.primaries().stream().allMatch(NodeReport::ok);
         return Optional.of(whole ? ofWhole(members)
-                : new Survival(List.of(), "no further loss for certain, until each slot has a primary that works", ""));
+                : new Survival(List.of(), "no further loss for certain, until each slot has a primary that works", Optional.empty()));
     }
 
     private static Survival ofWhole(Survey survey) {
@@ -38,13 +38,20 @@ public record Survival(List<String> survived, String text, String next) {
             for (String place : places) {
                 Outage.Harm harm = new Outage(survey, domain, place).harm().orElse(null);
                 if (harm != null) {
-                    String limit = survived.isEmpty() ? "not the loss" : lossOfAny(survived) + ", but not";
-                    return new Survival(survived, limit + " of the " + domain.word() + " " + place + ": " + harm.reason(), harm.next());
+                    return limited(survived, " of the " + domain.word() + " " + place + ": " + harm.reason(), harm.next());
                 }
             }
             survived.add(domain.word());
         }
-        return new Survival(survived, lossOfAny(survived), "");
+        return new Survival(survived, lossOfAny(survived), Optional.empty());
+    }
+
+    /** @param loss the first loss that the cluster would not survive, and why */
+    private static Survival limited(List<String> survived, String loss, Remedy next) {
+        String text = (survived.isEmpty() ? "not the loss" : lossOfAny(survived) + ", but not") + loss;
+        String sentence = "the cluster " + (survived.isEmpty() ? "does not survive the loss" + loss : "survives " + text);
+        return new Survival(survived, text,
+                Optional.of(new Finding(Finding.Kind.SURVIVAL_SHORT, sentence, next, List.of(), SlotSet.EMPTY)));
     }
 
     private static String lossOfAny(List<String> survived) {
@@ -52,14 +59,7 @@ public record Survival(List<String> survived, String text, String next) {
     }
 
     public String withAdvice() {
-        return next.isEmpty() ? text : text + ". " + next;
-    }
-
-    /** The warning of {@code check}; empty if the operator has nothing to improve. */
-    public Optional<Finding> warning() {
-        String sentence = "the cluster " + (survived.isEmpty() ? text.replaceFirst("^not", "does not survive") : "survives " + text);
-        return next.isEmpty() ? Optional.empty()
-                : Optional.of(new Finding(Finding.Kind.SURVIVAL_SHORT, sentence, next, List.of(), SlotSet.EMPTY));
+        return warning.map(finding -> text + ". " + finding.next()).orElse(text);
     }
 
     /** The same for programs. */
@@ -69,7 +69,7 @@ public record Survival(List<String> survived, String text, String next) {
             facts.put(domain.word(), survived.contains(domain.word()));
         }
         facts.put("text", text);
-        facts.put("next", next);
+        facts.put("next", warning.map(Finding::next).orElse(""));
         return facts;
     }
 }

@@ -50,7 +50,8 @@ class ServiceTest {
     }
 
     private static void assertRefusal(Survey survey, String text) {
-        assertThat(survey.service()).isEqualTo(new Service(Level.INTERRUPTED, "Writes are refused" + text));
+        assertThat(survey.service()).returns(Level.INTERRUPTED, Service::level).extracting(Service::text)
+                .isEqualTo("Writes are refused" + text);
     }
 
     private static List<Finding> findings(Survey survey) {
@@ -136,6 +137,23 @@ class ServiceTest {
     }
 
     @Test
+    void anAdviceIsGivenOnceForEachStepWhateverItsWords() {
+        assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close its clients", "Close its clients")).isEmpty();
+        assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close some clients", "Close idle clients")).isEmpty();
+        assertThat(adviceAfterFirstLine(ProblemCode.AOF_FAILED, "Make room", "Make room")).isEqualTo("Make room");
+    }
+
+    /** The advice for the second of two nodes that have a problem with one code. */
+    private static String adviceAfterFirstLine(ProblemCode code, String... advice) {
+        Survey survey = twoShards();
+        for (int node = 0; node < advice.length; node++) {
+            survey = reporting(survey, node,
+                    new NodeProblem(code.label(), Effect.AT_RISK, 0, SlotSet.EMPTY, List.of(), "suffers " + node, advice[node], Map.of()));
+        }
+        return survey.service().besides(findings(survey)).getFirst().next();
+    }
+
+    @Test
     void aMissingReplicaIsStartedOrRemoved() {
         assertRefusal(without(reporting(twoShards(), 0, noQuorum()), 2),
                 " for 8,192 slots: a:7001 waits for b:7003. Start b:7003; if it is lost for good, run granary del-node a:7001 b:7003");
@@ -150,8 +168,9 @@ class ServiceTest {
 
     @Test
     void aLostShardIsStartedOrGivenUp() {
-        assertThat(without(twoShards(), 1, 3).service()).isEqualTo(new Service(Level.INTERRUPTED, "No client is served for 8,192 slots; "
-                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries"));
+        assertThat(without(twoShards(), 1, 3).service()).returns(Level.INTERRUPTED, Service::level).extracting(Service::text)
+                .isEqualTo("No client is served for 8,192 slots; "
+                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries");
     }
 
     @Test
@@ -359,8 +378,9 @@ class ServiceTest {
     void aPrimaryThatRefusesTheToolStillServesItsSlots() {
         Survey survey = refusing(twoPrimaries(), 1, "NOPERM User default has no permissions", Caller.PLAIN);
 
-        assertThat(survey.service()).isEqualTo(new Service(Level.DEGRADED, "Each slot has an owner that runs, but b:7002 refuses this tool: "
-                + "NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)"));
+        assertThat(survey.service()).returns(Level.DEGRADED, Service::level).extracting(Service::text)
+                .isEqualTo("Each slot has an owner that runs, but b:7002 refuses this tool: "
+                + "NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)");
         assertThat(survey.servedSlots()).isEqualTo(16_384);
         assertThat(Checkup.of(survey, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
         assertThat(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN).service().text())
