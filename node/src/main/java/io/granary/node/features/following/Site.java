@@ -104,11 +104,6 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
         return (other % 2 == 0) == pair.first();
     }
 
-    /** The epoch with which this site takes over. */
-    public long nextActiveEpoch() {
-        return isActive() ? epoch + 2 : epoch + 1;
-    }
-
     public boolean isIn(String id, long number) {
         return pair.id().equals(id) && epoch == number;
     }
