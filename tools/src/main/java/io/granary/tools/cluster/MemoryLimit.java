@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.system.HumanBytes;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Caller;
 import java.util.ArrayList;
@@ -91,14 +92,14 @@ public record MemoryLimit(
 
     /** Says that so many further bytes do not fit, and how to raise the limit. */
     String lack(long arrivingBytes, Survey cluster) {
-        return node + " uses " + ByteSize.text(usedBytes) + " and would get " + ByteSize.text(arrivingBytes) + ", but " + name() + " is "
-                + ByteSize.text(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster);
+        return node + " uses " + HumanBytes.of(usedBytes) + " and would get " + HumanBytes.of(arrivingBytes) + ", but " + name() + " is "
+                + HumanBytes.of(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster);
     }
 
     /** Says that the node is above this limit, and how to raise it; empty if it is not, or evicts no keys. */
     Optional<String> excess(Survey cluster) {
         return !evicts || limitBytes == 0 || usedBytes <= limitBytes * OVERFULL ? Optional.empty()
-                : Optional.of(node + " uses " + ByteSize.text(usedBytes) + ", but " + name() + " is " + ByteSize.text(limitBytes) + ". "
+                : Optional.of(node + " uses " + HumanBytes.of(usedBytes) + ", but " + name() + " is " + HumanBytes.of(limitBytes) + ". "
                         + advice(usedBytes, cluster));
     }
 
@@ -119,8 +120,8 @@ public record MemoryLimit(
         // a full cache is a little above its limit now and then, and its replicas are no smaller for that
         boolean fits = theirs.map(other -> (other.limitBytes > 0 && other.limitBytes <= limitBytes) || bytes <= limitBytes)
                 .orElse(bytes * FULL <= limitBytes);
-        return fits ? Optional.empty() : Optional.of("the data of " + primary.address() + " (" + ByteSize.text(bytes) + ") do not fit into "
-                + node + ", because " + name() + " is " + ByteSize.text(limitBytes) + ". As a primary, it would "
+        return fits ? Optional.empty() : Optional.of("the data of " + primary.address() + " (" + HumanBytes.of(bytes) + ") do not fit into "
+                + node + ", because " + name() + " is " + HumanBytes.of(limitBytes) + ". As a primary, it would "
                 + (evicts ? "evict keys. " : "refuse writes. ") + advice(bytes, cluster));
     }
 

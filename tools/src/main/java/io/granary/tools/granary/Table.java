@@ -1,6 +1,6 @@
 package io.granary.tools.granary;
 
-import io.granary.tools.cluster.ByteSize;
+import io.granary.node.system.HumanBytes;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ final class Table {
 
     /** Bytes in the largest unit of which there is at least one, as in INFO: {@code 1.50M}. */
     static String size(long bytes) {
-        return ByteSize.text(bytes);
+        return HumanBytes.of(bytes);
     }
 
     /** {@code 1 node}, {@code 1,200 nodes}. */
