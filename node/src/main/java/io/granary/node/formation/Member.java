@@ -1,10 +1,8 @@
 package io.granary.node.formation;
 
+import io.granary.gossip.ClusterNodesLine;
 import io.granary.gossip.NodeId;
-import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -18,7 +16,6 @@ import java.util.List;
  */
 record Member(String id, boolean self, int busPort, String primary, boolean failing, SlotSet slots) {
 
-    private static final int LEAST_FIELDS = 8;
     private static final int BUS_PORT_DISTANCE = 10000;
 
     /**
@@ -27,51 +24,18 @@ record Member(String id, boolean self, int busPort, String primary, boolean fail
      * @throws IllegalArgumentException if the text is not a reply of CLUSTER NODES
      */
     static List<Member> parse(String text) {
-        List<Member> members = new ArrayList<>();
-        for (String line : text.split("\n")) {
-            if (!line.isBlank()) {
-                String[] fields = line.strip().split(" ");
-                if (fields.length < LEAST_FIELDS || !NodeId.isValid(fields[0])) {
-                    throw new IllegalArgumentException("not a line of CLUSTER NODES: " + line);
-                }
-                List<String> flags = Arrays.asList(fields[2].split(","));
-                if (!flags.contains("handshake")) {
-                    members.add(member(fields, flags));
-                }
-            }
-        }
+        List<Member> members = ClusterNodesLine.parseAll(text).stream().filter(line -> !line.is("handshake")).map(Member::of).toList();
         if (members.stream().filter(Member::self).count() != 1) {
             throw new IllegalArgumentException("CLUSTER NODES shows no node as myself, or several");
         }
         return members;
     }
 
-    private static Member member(String[] fields, List<String> flags) {
-        SlotSet slots = slots(fields);
-        String primary = fields[3].equals("-") ? "" : fields[3];
-        boolean failing = flags.contains("fail") || flags.contains("fail?");
-        return new Member(fields[0], flags.contains("myself"), busPort(fields[1]), primary, failing, slots);
-    }
-
-    /** The bus port in {@code ip:port@busport[,hostname]}. If it is left out, it is the port plus the default offset. */
-    private static int busPort(String address) {
-        String place = address.split(",", 2)[0];
-        int at = place.indexOf('@');
-        return at >= 0 ? Integer.parseInt(place.substring(at + 1))
-                : Integer.parseInt(place.substring(place.lastIndexOf(':') + 1)) + BUS_PORT_DISTANCE;
-    }
-
-    private static SlotSet slots(String[] fields) {
-        SlotSet slots = SlotSet.EMPTY;
-        for (int i = LEAST_FIELDS; i < fields.length && !fields[i].startsWith("["); i++) {
-            int dash = fields[i].indexOf('-');
-            int first = Integer.parseInt(dash < 0 ? fields[i] : fields[i].substring(0, dash));
-            int last = Integer.parseInt(fields[i].substring(dash + 1));
-            if (first < 0 || last < first || last >= Slot.COUNT) {
-                throw new IllegalArgumentException("no range of slots: " + fields[i]);
-            }
-            slots = slots.plus(SlotSet.range(first, last));
+    private static Member of(ClusterNodesLine line) {
+        if (!NodeId.isValid(line.id())) {
+            throw new IllegalArgumentException("not the ID of a node: " + line.id());
         }
-        return slots;
+        return new Member(line.id(), line.is("myself"), line.busPort() < 0 ? line.port() + BUS_PORT_DISTANCE : line.busPort(),
+                line.primaryId().equals("-") ? "" : line.primaryId(), line.is("fail", "fail?"), SlotSet.of(line.slots()));
     }
 }

@@ -1,13 +1,12 @@
 package io.granary.node.features.following.link;
 
+import io.granary.gossip.ClusterNodesLine;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.system.Uncaught;
-import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,10 +22,6 @@ public final class UpstreamTopology implements AutoCloseable {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int KNOWN_MAX = 1000;
-    /** The position of the first slot in a line of CLUSTER NODES. */
-    private static final int FIRST_SLOT = 8;
-    private static final String UNKNOWN = ".*\\b(noaddr|handshake)\\b.*";
-    private static final String FAILED = ".*\\b(fail|noaddr|handshake)\\b(?!\\?).*";
 
     private final FollowPlan plan;
     private final LinkServices services;
@@ -47,21 +42,25 @@ public final class UpstreamTopology implements AutoCloseable {
      */
     public record Members(List<UpstreamShard> shards, Set<String> alive, Set<String> failed) {
 
-        /** Reads the answer to CLUSTER NODES, as {@link UpstreamTopology#parse} does. */
+        /**
+         * Reads the answer to CLUSTER NODES.
+         *
+         * @param asked the server that has answered. It may not know its own host
+         */
         public static Members of(String nodes, Server asked) throws IOException {
-            return of(nodes, parse(nodes, asked));
+            return of(lines(nodes), asked, false);
         }
 
         /** The same for an active site. Its failed replicas belong to their shards: one may return and take over while the line is cut. */
         public static Members ofSite(String nodes, Server asked) throws IOException {
-            return of(nodes, parse(nodes, asked, UNKNOWN));
+            return of(lines(nodes), asked, true);
         }
 
-        private static Members of(String nodes, List<UpstreamShard> shards) {
+        private static Members of(List<ClusterNodesLine> lines, Server asked, boolean withFailedReplicas) {
             Set<String> alive = new HashSet<>();
             Set<String> failed = new HashSet<>();
-            nodes.lines().map(line -> line.split(" ")).forEach(words -> (words[2].matches(FAILED) ? failed : alive).add(words[0]));
-            return new Members(shards, alive, failed);
+            lines.forEach(line -> (line.is("fail", "noaddr", "handshake") ? failed : alive).add(line.id()));
+            return new Members(shardsOf(lines, asked, withFailedReplicas), alive, failed);
         }
     }
 
@@ -158,33 +157,25 @@ public final class UpstreamTopology implements AutoCloseable {
         questions.close();
     }
 
-    /**
-     * Reads the answer to CLUSTER NODES.
-     *
-     * @param asked the server that has answered. It may not know its own host
-     */
-    static List<UpstreamShard> parse(String nodes, Server asked) throws IOException {
-        return parse(nodes, asked, FAILED);
+    private static List<ClusterNodesLine> lines(String nodes) throws IOException {
+        try {
+            return ClusterNodesLine.parseAll(nodes);
+        } catch (IllegalArgumentException invalid) {
+            throw new IOException("the answer to CLUSTER NODES cannot be read: " + invalid.getMessage(), invalid);
+        }
     }
 
-    /** @param leftOut matches the flags of the replicas that do not count */
-    private static List<UpstreamShard> parse(String nodes, Server asked, String leftOut) throws IOException {
+    private static List<UpstreamShard> shardsOf(List<ClusterNodesLine> lines, Server asked, boolean withFailedReplicas) {
         Map<String, List<Server>> servers = new HashMap<>();
         Map<String, SlotSet> owners = new HashMap<>();
-        for (boolean primaries : new boolean[] {true, false}) {
-            for (String line : nodes.lines().toList()) {
-                String[] words = line.split(" ");
-                if (words.length < FIRST_SLOT) {
-                    throw new IOException("the answer to CLUSTER NODES has the line '" + line + "'");
-                }
-                boolean primary = words[2].contains("master");
-                Server server = server(words[1], asked);
-                // a primary that has failed owns its slots until a replica takes over
-                if (primary == primaries && server != null && !words[2].matches(primary ? UNKNOWN : leftOut)) {
-                    servers.computeIfAbsent(primary ? words[0] : words[3], _ -> new ArrayList<>()).add(server);
-                    if (primary) {
-                        owners.put(words[0], slots(words));
-                    }
+        for (ClusterNodesLine line : lines.stream().sorted(Comparator.comparing(each -> !each.is("master"))).toList()) {
+            boolean primary = line.is("master");
+            Server server = Server.of(line.host().isEmpty() ? asked.host() : line.host(), Integer.toString(line.port()));
+            // a primary that has failed owns its slots until a replica takes over
+            if (server != null && !line.is("noaddr", "handshake") && (primary || withFailedReplicas || !line.is("fail"))) {
+                servers.computeIfAbsent(primary ? line.id() : line.primaryId(), _ -> new ArrayList<>()).add(server);
+                if (primary) {
+                    owners.put(line.id(), SlotSet.of(line.slots()));
                 }
             }
         }
@@ -195,38 +186,11 @@ public final class UpstreamTopology implements AutoCloseable {
 
     /** The slots of the server that has answered CLUSTER NODES. Fails if some of them are moving key by key. */
     public static SlotSet own(String nodes) throws IOException {
-        for (String line : nodes.lines().toList()) {
-            String[] words = line.split(" ");
-            if (words.length >= FIRST_SLOT && words[2].contains("myself")) {
-                if (line.contains("[")) {
-                    throw new IOException("slots of " + words[1].split("@", -1)[0] + " are moving: " + line.substring(line.indexOf('[')));
-                }
-                return slots(words);
-            }
+        ClusterNodesLine self = lines(nodes).stream().filter(line -> line.is("myself")).findFirst()
+                .orElseThrow(() -> new IOException("the answer to CLUSTER NODES does not name the server itself"));
+        if (!self.open().isEmpty()) {
+            throw new IOException("slots of " + self.host() + ":" + self.port() + " are moving: " + String.join(" ", self.open()));
         }
-        throw new IOException("the answer to CLUSTER NODES does not name the server itself");
-    }
-
-    /** Reads {@code 127.0.0.1:7001@17001,host}. */
-    private static @Nullable Server server(String address, Server asked) {
-        String endpoint = address.split("[@,]", -1)[0];
-        int colon = endpoint.lastIndexOf(':');
-        return colon < 0 ? null : Server.of(colon == 0 ? asked.host() : endpoint.substring(0, colon), endpoint.substring(colon + 1));
-    }
-
-    private static SlotSet slots(String[] words) throws IOException {
-        BitSet slots = new BitSet();
-        for (int i = FIRST_SLOT; i < words.length; i++) {
-            if (words[i].startsWith("[")) {
-                continue;
-            }
-            String[] ends = words[i].split("-");
-            if (!words[i].matches("\\d{1,5}(-\\d{1,5})?") || Integer.parseInt(ends[ends.length - 1]) >= Slot.COUNT
-                    || Integer.parseInt(ends[0]) > Integer.parseInt(ends[ends.length - 1])) {
-                throw new IOException("the answer to CLUSTER NODES has the slots '" + words[i] + "'");
-            }
-            slots.set(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]) + 1);
-        }
-        return SlotSet.of(slots);
+        return SlotSet.of(self.slots());
     }
 }

@@ -14,6 +14,10 @@ class UpstreamTopologyTest {
 
     private static final Server ASKED = new Server("10.0.0.1", 7001);
 
+    private static List<UpstreamShard> shards(String nodes) throws IOException {
+        return UpstreamTopology.Members.of(nodes, ASKED).shards();
+    }
+
     @Test
     void eachPrimaryWithSlotsIsAShardWithItsReplicas() throws IOException {
         String nodes = """
@@ -23,32 +27,32 @@ class UpstreamTopologyTest {
                 ddd 10.0.0.4:7004@17004 master - 0 0 4 connected
                 eee 10.0.0.5:7005@17005 slave,fail aaa 0 0 2 disconnected
                 """;
-        assertThat(UpstreamTopology.parse(nodes, ASKED)).containsExactlyInAnyOrder(
+        assertThat(shards(nodes)).containsExactlyInAnyOrder(
                 new UpstreamShard("bbb", SlotSet.range(0, 5460).plus(SlotSet.of(10923)), List.of(ASKED, new Server("10.0.0.3", 7003))),
                 new UpstreamShard("aaa", SlotSet.range(5461, 10922), List.of(new Server("10.0.0.2", 7002))));
     }
 
     @Test
     void aPrimaryThatMayHaveFailedStillOwnsItsSlots() throws IOException {
-        assertThat(UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master,fail? - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
-        assertThat(UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master,fail - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
+        assertThat(shards("aaa 10.0.0.2:7002@17002 master,fail? - 0 0 2 connected 0-16383\n")).hasSize(1);
+        assertThat(shards("aaa 10.0.0.2:7002@17002 master,fail - 0 0 2 connected 0-16383\n")).hasSize(1);
     }
 
     @Test
     void aRangeThatEndsBeforeItBeginsIsRefused() {
-        assertThatThrownBy(() -> UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 9-3\n", ASKED))
+        assertThatThrownBy(() -> shards("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 9-3\n"))
                 .isInstanceOf(IOException.class).hasMessageContaining("9-3");
     }
 
     @Test
     void aNodeWithoutAnAddressIsLeftOut() throws IOException {
-        assertThat(UpstreamTopology.parse("aaa @ master - 0 0 2 connected 0-9\n", ASKED)).isEmpty();
+        assertThat(shards("aaa @ master - 0 0 2 connected 0-9\n")).isEmpty();
     }
 
     @Test
     void anotherAnswerIsRefused() {
-        assertThatThrownBy(() -> UpstreamTopology.parse("hello\n", ASKED)).isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 0-99999\n", ASKED))
+        assertThatThrownBy(() -> shards("hello\n")).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> shards("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 0-99999\n"))
                 .isInstanceOf(IOException.class);
     }
 }
