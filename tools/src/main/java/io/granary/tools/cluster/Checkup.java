@@ -170,7 +170,8 @@ public final class Checkup {
     private void builds(List<NodeReport> nodes) {
         if (nodes.stream().map(NodeReport::build).distinct().count() > 1) {
             findings.add(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
-                    Remedy.own("Install one version on all machines, and restart the other nodes with it"), addresses(nodes), SlotSet.EMPTY));
+                    Remedy.own("Install one version on all machines, and restart the other nodes with it"),
+                    addresses(nodes), SlotSet.EMPTY));
         }
     }
 

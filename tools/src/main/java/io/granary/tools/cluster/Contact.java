@@ -12,8 +12,6 @@ import javax.net.ssl.SSLHandshakeException;
 /** The result of asking a node for its state. Only a node that is {@link Down} may be given up: all others run, and may have keys. */
 public sealed interface Contact {
 
-    Contact ANSWERED = new Answered();
-
     /** Why the node has not told its state, as a text for people. No decision may depend on it. */
     String reason();
 

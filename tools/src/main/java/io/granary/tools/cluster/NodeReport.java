@@ -66,7 +66,7 @@ public record NodeReport(
             NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
             InfoText cluster = InfoText.parse(member ? connection.text("CLUSTER", "INFO") : "cluster_state:ok");
-            return new NodeReport(address, Contact.ANSWERED, self, known, cluster, info, Databases.keys(info), told);
+            return new NodeReport(address, new Contact.Answered(), self, known, cluster, info, Databases.keys(info), told);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
             return new NodeReport(address, contact(Contact.after(e, access), answered, info), null, List.of(), NOTHING, NOTHING, -1,
                     answered && told == null ? List.of() : told);

@@ -31,7 +31,7 @@ final class NodeWatch {
         this.address = address;
         this.access = access;
         this.probe = new NodeProbe(address, access);
-        this.state = new State(Sample.NONE, Sample.NONE, Contact.ANSWERED, nowNs);
+        this.state = new State(Sample.NONE, Sample.NONE, new Contact.Answered(), nowNs);
     }
 
     Address address() {
@@ -66,7 +66,7 @@ final class NodeWatch {
 
     /** A node that has lost its files comes back as another one. */
     private Contact contact(Sample answer) {
-        return answer.id().isEmpty() || answer.id().equals(id) ? Contact.ANSWERED
+        return answer.id().isEmpty() || answer.id().equals(id) ? new Contact.Answered()
                 : new Contact.Down("another node, " + answer.id() + ", has its address");
     }
 

@@ -25,7 +25,7 @@ class FormationTest {
         Survey survey = new Reports().primary(1, "a", 1, "0-16383").replica(2, "b", 1).survey();
         NodeReport node = survey.reports().getLast();
         return Formation.obstacles(new Survey(List.of(survey.reports().getFirst(), new NodeReport(
-                node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(), InfoText.parse(replica), 0, null))));
+                node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(), InfoText.parse(replica), 0, null))));
     }
 
     /** Each node would be named once for each of the others, with advice for a cluster that is there. */

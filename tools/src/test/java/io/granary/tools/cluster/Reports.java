@@ -59,7 +59,7 @@ final class Reports {
     Reports add(String nodes) {
         List<NodeEntry> known = NodeEntry.parseAll(nodes);
         NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst().orElseThrow();
-        reports.add(new NodeReport(self.address(), Contact.ANSWERED, self, known, InfoText.parse("cluster_state:ok"),
+        reports.add(new NodeReport(self.address(), new Contact.Answered(), self, known, InfoText.parse("cluster_state:ok"),
                 InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")
                         + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0, null));
         return this;

@@ -26,7 +26,7 @@ class ServiceTest {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         for (int i = 0; i < infos.length; i++) {
             NodeReport node = nodes.get(i);
-            nodes.set(i, new NodeReport(node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(),
+            nodes.set(i, new NodeReport(node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(),
                     InfoText.parse(infos[i]), 0, null));
         }
         return new Survey(nodes);
@@ -62,7 +62,7 @@ class ServiceTest {
     private static Survey reporting(Survey survey, int index, NodeProblem... problems) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(),
+        nodes.set(index, new NodeReport(node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(),
                 node.info(), 0, List.of(problems)));
         return new Survey(nodes);
     }
@@ -428,7 +428,7 @@ class ServiceTest {
     void aPrimaryThatWasFilledAgainNeedsNoUndo() {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
         assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(
-                        node.address(), Contact.ANSWERED, node.self(), node.known(), node.cluster(), node.info(), 9, null)).toList()),
+                        node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(), node.info(), 9, null)).toList()),
                 "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
     }
 

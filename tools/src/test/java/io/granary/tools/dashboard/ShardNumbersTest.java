@@ -20,7 +20,7 @@ class ShardNumbersTest {
 
     private static NodePicture node(String id, String primary, SlotSet slots, State state) {
         return new NodePicture(id, Address.local(7000 + id.charAt(0) - 'a'), primary, slots, Sample.NONE, Activity.UNKNOWN, state,
-                state == State.DOWN ? new Contact.Down("Connection refused") : Contact.ANSWERED);
+                state == State.DOWN ? new Contact.Down("Connection refused") : new Contact.Answered());
     }
 
     private static NodePicture primary(String id) {

@@ -41,7 +41,7 @@ class TimelineTest {
             Sample sample = Sample.NONE.with(Map.of(Question.CONFIGURATION, directives, Question.INFO, Bulk.of("uptime_in_seconds:9\r\n"
                     + "role:" + (primary.isEmpty() ? "master" : "slave\r\nmaster_link_status:up") + "\r\n" + info)), 1);
             NodeEntry entry = topology.entries().get(id);
-            Contact contact = problem == null ? Contact.ANSWERED : problem;
+            Contact contact = problem == null ? new Contact.Answered() : problem;
             return new NodePicture(id, entry.address(), primary, topology.slotsOf(id), sample, Activity.UNKNOWN,
                     NodePicture.state(sample, entry, contact), contact);
         }
