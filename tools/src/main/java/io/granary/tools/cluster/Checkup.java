@@ -78,20 +78,21 @@ public final class Checkup {
 
     /** The nodes that run, but do not tell their state. Mostly all of them have the same reason. */
     private void refusals() {
-        Map<String, List<NodeReport>> refusing = survey.reports().stream().filter(node -> node.refused() || node.locksOut())
-                .collect(Collectors.groupingBy(node -> String.valueOf(node.problem()), LinkedHashMap::new, Collectors.toList()));
-        refusing.forEach((problem, nodes) -> {
+        Map<Contact, List<NodeReport>> refusing = survey.reports().stream().filter(node -> node.refused() || node.locksOut())
+                .collect(Collectors.groupingBy(NodeReport::contact, LinkedHashMap::new, Collectors.toList()));
+        refusing.forEach((contact, nodes) -> {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
-            findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + problem,
-                    first.locksOut() ? new Advice(survey).entrance(nodes) : "", addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
+            findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + contact.reason(),
+                    contact instanceof Contact.LockedOut out ? new Advice(survey).entrance(nodes, out.lock()) : Remedy.NONE,
+                    addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
         });
     }
 
     private void nodesDown() {
         for (NodeReport node : survey.down()) {
             findings.add(Finding.of(Kind.NODE_DOWN, node, node.address() + " does not answer: " + node.problem())
-                    .then(Phrases.capitalized(new Advice(survey).start(List.of(node))))
+                    .then(new Advice(survey).start(List.of(node)))
                     .with(node.slots().intersects(availability.unserved()) ? Urgency.OWNER_DOWN : Urgency.NODE_DOWN));
         }
     }
@@ -101,11 +102,12 @@ public final class Checkup {
         SlotSet several = survey.coveredTwice();
         if (!uncovered.isEmpty()) {
             findings.add(new Finding(Kind.SLOT_UNCOVERED, slots(uncovered) + " without an owner" + (survey.down().isEmpty() ? "" : " that answers"),
-                    "", List.of(), uncovered).with(Urgency.NO_OWNER));
+                    Remedy.NONE, List.of(), uncovered).with(Urgency.NO_OWNER));
         }
         if (!several.isEmpty()) {
             List<String> owners = addresses(survey.primaries().stream().filter(primary -> primary.slots().intersects(several)).toList());
-            findings.add(new Finding(Kind.SLOT_OWNERS, slots(several) + " with several owners: " + String.join(", ", owners), "", owners, several));
+            findings.add(new Finding(Kind.SLOT_OWNERS, slots(several) + " with several owners: " + String.join(", ", owners),
+                    Remedy.NONE, owners, several));
         }
     }
 
@@ -168,7 +170,8 @@ public final class Checkup {
     private void builds(List<NodeReport> nodes) {
         if (nodes.stream().map(NodeReport::build).distinct().count() > 1) {
             findings.add(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
-                    "Install one version on all machines, and restart the other nodes with it", addresses(nodes), SlotSet.EMPTY));
+                    Remedy.own("Install one version on all machines, and restart the other nodes with it"),
+                    addresses(nodes), SlotSet.EMPTY));
         }
     }
 
@@ -188,7 +191,7 @@ public final class Checkup {
         long days = (now - survey.lastBackup()) / Guesses.SECONDS_A_DAY;
         if (survey.lastBackup() > 0 && days >= DAYS_BETWEEN_BACKUPS) {
             findings.add(new Finding(Kind.BACKUP_OLD, "the last backup is " + days + " days old",
-                    "Run " + survey.command("backup", "backup-$(date +%F)"), List.of(), SlotSet.EMPTY));
+                    Remedy.own("Run " + survey.command("backup", "backup-$(date +%F)")), List.of(), SlotSet.EMPTY));
         }
     }
 

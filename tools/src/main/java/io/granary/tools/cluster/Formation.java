@@ -147,7 +147,7 @@ public final class Formation {
         try {
             connection.call("CLUSTER", "SET-CONFIG-EPOCH", epoch);
         } catch (ErrorReply refused) {
-            if (!String.valueOf(refused.getMessage()).startsWith("ERR")) {
+            if (!refused.is("ERR")) {
                 throw refused;
             }
         }
@@ -240,7 +240,7 @@ public final class Formation {
                     return false;
                 }
             } catch (IOException failure) {
-                throw new IOException("node " + node + ": " + NodeReport.reason(failure, access), failure);
+                throw new IOException("node " + node + ": " + Contact.after(failure, access).reason(), failure);
             }
         }
         return true;

@@ -7,6 +7,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
+import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Service.Level;
 import java.util.ArrayList;
@@ -18,13 +19,15 @@ import org.junit.jupiter.api.Test;
 class ServiceTest {
 
     private static final long NOW = 1_800_000_000;
+    private static final Contact PAUSED = new Contact.Busy(ProblemCode.PAUSED, "paused");
 
     /** The survey with what its first nodes say in INFO. */
     private static Survey telling(Survey survey, String... infos) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         for (int i = 0; i < infos.length; i++) {
             NodeReport node = nodes.get(i);
-            nodes.set(i, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), InfoText.parse(infos[i]), 0, null));
+            nodes.set(i, new NodeReport(node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(),
+                    InfoText.parse(infos[i]), 0, null));
         }
         return new Survey(nodes);
     }
@@ -47,7 +50,8 @@ class ServiceTest {
     }
 
     private static void assertRefusal(Survey survey, String text) {
-        assertThat(survey.service()).isEqualTo(new Service(Level.INTERRUPTED, "Writes are refused" + text));
+        assertThat(survey.service()).returns(Level.INTERRUPTED, Service::level).extracting(Service::text)
+                .isEqualTo("Writes are refused" + text);
     }
 
     private static List<Finding> findings(Survey survey) {
@@ -58,7 +62,8 @@ class ServiceTest {
     private static Survey reporting(Survey survey, int index, NodeProblem... problems) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), node.info(), 0, List.of(problems)));
+        nodes.set(index, new NodeReport(node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(),
+                node.info(), 0, List.of(problems)));
         return new Survey(nodes);
     }
 
@@ -132,6 +137,23 @@ class ServiceTest {
     }
 
     @Test
+    void anAdviceIsGivenOnceForEachStepWhateverItsWords() {
+        assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close its clients", "Close its clients")).isEmpty();
+        assertThat(adviceAfterFirstLine(ProblemCode.CLIENTS_FULL, "Close some clients", "Close idle clients")).isEmpty();
+        assertThat(adviceAfterFirstLine(ProblemCode.AOF_FAILED, "Make room", "Make room")).isEqualTo("Make room");
+    }
+
+    /** The advice for the second of two nodes that have a problem with one code. */
+    private static String adviceAfterFirstLine(ProblemCode code, String... advice) {
+        Survey survey = twoShards();
+        for (int node = 0; node < advice.length; node++) {
+            survey = reporting(survey, node,
+                    new NodeProblem(code.label(), Effect.AT_RISK, 0, SlotSet.EMPTY, List.of(), "suffers " + node, advice[node], Map.of()));
+        }
+        return survey.service().besides(findings(survey)).getFirst().next();
+    }
+
+    @Test
     void aMissingReplicaIsStartedOrRemoved() {
         assertRefusal(without(reporting(twoShards(), 0, noQuorum()), 2),
                 " for 8,192 slots: a:7001 waits for b:7003. Start b:7003; if it is lost for good, run granary del-node a:7001 b:7003");
@@ -146,8 +168,9 @@ class ServiceTest {
 
     @Test
     void aLostShardIsStartedOrGivenUp() {
-        assertThat(without(twoShards(), 1, 3).service()).isEqualTo(new Service(Level.INTERRUPTED, "No client is served for 8,192 slots; "
-                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries"));
+        assertThat(without(twoShards(), 1, 3).service()).returns(Level.INTERRUPTED, Service::level).extracting(Service::text)
+                .isEqualTo("No client is served for 8,192 slots; "
+                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries");
     }
 
     @Test
@@ -159,7 +182,8 @@ class ServiceTest {
     @Test
     void aNodeThatIsBusyIsNotDown() {
         Survey survey = twoPrimaries();
-        NodeReport busy = new NodeReport(survey.reports().getLast().address(), "BUSY Redis is busy running a script.", false,
+        NodeReport busy = new NodeReport(survey.reports().getLast().address(),
+                Contact.after(new ErrorReply("BUSY Redis is busy running a script.")),
                 survey.reports().getLast().self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null);
         Survey both = new Survey(List.of(survey.reports().getFirst(), busy));
 
@@ -173,7 +197,7 @@ class ServiceTest {
     void aBusyNodeAloneSaysNothingAboutTheSlots() {
         NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
         NodeProblem link = risk(ProblemCode.REPLICA_LINK, "has no link");
-        Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), NodeReport.PAUSED, false, null, List.of(),
+        Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), PAUSED, null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
 
         assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
@@ -185,7 +209,7 @@ class ServiceTest {
     void aPauseOfAllCommandsComesBeforeALostShard() {
         NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
         List<NodeReport> nodes = new ArrayList<>(without(twoShards(), 1, 3).reports());
-        nodes.set(2, new NodeReport(nodes.get(2).address(), NodeReport.PAUSED, false, nodes.get(2).self(), List.of(), InfoText.parse(""),
+        nodes.set(2, new NodeReport(nodes.get(2).address(), PAUSED, nodes.get(2).self(), List.of(), InfoText.parse(""),
                 InfoText.parse(""), -1, List.of(pause)));
 
         assertThat(new Survey(nodes).service().text()).isEqualTo(
@@ -344,7 +368,8 @@ class ServiceTest {
     private static Survey refusing(Survey survey, int index, String problem, Caller caller) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), problem, true, node.self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null));
+        nodes.set(index, new NodeReport(node.address(), Contact.after(new ErrorReply(problem)), node.self(), List.of(),
+                InfoText.parse(""), InfoText.parse(""), -1, null));
         return new Survey(nodes, caller);
     }
 
@@ -353,8 +378,9 @@ class ServiceTest {
     void aPrimaryThatRefusesTheToolStillServesItsSlots() {
         Survey survey = refusing(twoPrimaries(), 1, "NOPERM User default has no permissions", Caller.PLAIN);
 
-        assertThat(survey.service()).isEqualTo(new Service(Level.DEGRADED, "Each slot has an owner that runs, but b:7002 refuses this tool: "
-                + "NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)"));
+        assertThat(survey.service()).returns(Level.DEGRADED, Service::level).extracting(Service::text)
+                .isEqualTo("Each slot has an owner that runs, but b:7002 refuses this tool: "
+                + "NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)");
         assertThat(survey.servedSlots()).isEqualTo(16_384);
         assertThat(Checkup.of(survey, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
         assertThat(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN).service().text())
@@ -373,8 +399,9 @@ class ServiceTest {
         Survey one = refusing(twoPrimaries(), 0, "NOPERM no", new Caller("granary", true, " --data here"));
         assertThat(one.service().text()).endsWith("or give this one all rights: granary up --rescue --data here");
 
-        Survey all = new Survey(one.reports().stream().map(node -> new NodeReport(
-                node.address(), "NOPERM no", true, null, List.of(), InfoText.parse(""), InfoText.parse(""), -1, null)).toList(), one.caller());
+        Survey all = new Survey(one.reports().stream().map(node -> new NodeReport(node.address(),
+                Contact.after(new ErrorReply("NOPERM no")), null, List.of(), InfoText.parse(""), InfoText.parse(""), -1, null)).toList(),
+                one.caller());
         assertThat(all.service().text()).isEqualTo("a:7001 and 1 other node refuse this tool: NOPERM no. "
                 + "Log in as another user (--user NAME --askpass), or give this one all rights: granary up --rescue --data here");
         assertThat(Checkup.of(all, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
@@ -400,8 +427,9 @@ class ServiceTest {
     @Test
     void aPrimaryThatWasFilledAgainNeedsNoUndo() {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
-        assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(node.address(), null, false, node.self(), node.known(),
-                node.cluster(), node.info(), 9, null)).toList()), "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
+        assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(
+                        node.address(), new Contact.Answered(), node.self(), node.known(), node.cluster(), node.info(), 9, null)).toList()),
+                "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
     }
 
     @Test
