@@ -8,8 +8,10 @@ import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.dispatch.SourcedKeys;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.features.balance.LoadBalancer;
+import io.granary.node.features.compare.Comparisons;
 import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.Following;
+import io.granary.node.features.following.SiteState;
 import io.granary.node.features.following.feature.FollowingFeature;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.search.LinkFile;
@@ -38,7 +40,11 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
 
     /** @param node supplies its commands and its event loops later */
     static Features of(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
-        NodeFeature following = following(base, storage, clients, peers, copies, node);
+        Following site = new Following(peers.agreement().following(), storage.keyspace(), base.condition(), base.faults(), base.log());
+        NodeFeature following = following(site, base, storage, clients, peers, copies, node);
+        NodeFeature compare = new Comparisons(
+                storage.keyspace(), base.condition(), peers::view, () -> site.state() == SiteState.STANDBY, node::background,
+                base.faults());
         KeySources sources = sources(base, storage, peers, node);
         SourcedKeys sourcedKeys = sources.any() ? sources : null;
         NodeFeature indexes = new LocalIndexes(
@@ -49,7 +55,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), peers.agreement()::isCatchingUp,
                 base.condition()::isInactiveSite, base.clock(), base.log(), base.faults()), base.configuration());
         if (!base.clustered()) {
-            return new Features(List.of(following, sources, indexes, undo, sentinel), sourcedKeys, null);
+            return new Features(List.of(following, sources, indexes, undo, compare, sentinel), sourcedKeys, null);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
@@ -57,11 +63,12 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current,
                 () -> peers.cluster().olderMembers());
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
-        return new Features(List.of(following, sources, indexes, search, undo, balance, sentinel), sourcedKeys, search.answers());
+        return new Features(List.of(following, sources, indexes, search, undo, compare, balance, sentinel), sourcedKeys,
+                search.answers());
     }
 
-    private static NodeFeature following(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
-        Following following = new Following(peers.agreement().following(), storage.keyspace(), base.condition(), base.faults(), base.log());
+    private static NodeFeature following(
+            Following following, Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
         FollowedCommand followed = new FollowedCommand(
                 following, storage.keyspace(), peers.connector(), peers.changes(), copies.replicas(), node::services,
                 session -> repeats(base, clients, node, session),

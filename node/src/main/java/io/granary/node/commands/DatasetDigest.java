@@ -120,7 +120,7 @@ final class DatasetDigest implements ValueDigest {
     }
 
     @Override
-    public void expires() {
+    public void expires(long atMs) {
         sha1.update(FIELD_EXPIRES);
         combine(ofElement);
     }

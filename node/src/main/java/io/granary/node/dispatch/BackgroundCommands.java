@@ -229,6 +229,13 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         buffers.replies().reuse();
     }
 
+    /** Adds a request to the log as part of the step, but does not run it. It must change nothing, and its key must be in the slot. */
+    public void onlyLog(String command, String key) {
+        if (log.active()) {
+            call.effects().request(database(), 2).arg(command).arg(key);
+        }
+    }
+
     /** Deletes keys of the locked slot as part of the step. */
     public void delete(SlotStore store, List<Long> records) {
         if (log.active()) {

@@ -299,6 +299,11 @@ public class NodeCall extends SlotCall {
         return permissions.allowWithAllKeys(caller, request());
     }
 
+    /** As {@link #mayReadAllKeys}, in a database that need not be the selected one. */
+    public boolean mayReadAllKeysIn(int database) {
+        return permissions.allowWithAllKeysIn(database, caller, request());
+    }
+
     @Override
     public boolean mayUseKeysWith(List<String> prefixes, boolean written) {
         return permissions.allowWithPrefixes(caller, request(), prefixes, written);

@@ -102,6 +102,13 @@ final class Permissions {
                         caller.user().rules(), table.find(request), request, database(caller), databases(caller));
     }
 
+    /** As {@link #allowWithAllKeys}, in any database. */
+    boolean allowWithAllKeysIn(int database, Caller caller, Request request) {
+        return caller.trusted()
+                || check.allowsWithAllKeys(
+                        caller.user().rules(), table.find(request), request, numbers.forClients(database), databases(caller));
+    }
+
     /** Whether the user may run the command and, besides, read all keys with these prefixes, and also write them if {@code written}. */
     boolean allowWithPrefixes(Caller caller, Request request, List<String> prefixes, boolean written) {
         return caller.trusted()

@@ -4,7 +4,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Receives the elements of one value for DEBUG DIGEST. Values with an order call {@link #ordered} for each element. The other
+ * Receives the elements of one value for a digest. Values with an order call {@link #ordered} for each element. The other
  * values call {@link #part} for each string of an element, and then {@link #endElement}. The order of their elements does not
  * change the digest.
  */
@@ -25,8 +25,8 @@ public interface ValueDigest {
     /** Adds one of several strings of an element. */
     void part(MemorySegment bytes, long offset, long length);
 
-    /** The current element has an expiry. */
-    void expires();
+    /** The current element expires at this Unix time. */
+    void expires(long atMs);
 
     /** Ends an element after all its parts were added. */
     void endElement();

@@ -56,6 +56,11 @@ public interface ValueKind {
     /** Passes the elements of a value to a digest. */
     void digest(SlotStore store, long record, ValueDigest digest);
 
+    /** Passes what a value has beside its elements, and what its replicas have, too. DEBUG DIGEST leaves this out, as in Redis. */
+    default void digestRest(SlotStore store, long record, ValueDigest digest) {
+        // Most types have only elements.
+    }
+
     /**
      * The elements of a value as housekeeping removes them when they have expired. Only called for encodings with
      * {@link Encoding#expires}.

@@ -134,7 +134,7 @@ public final class HashKind implements ValueKind {
             digest.part(field.bytes(), field.offset(), field.length());
             digest.part(value.bytes(), value.offset(), value.length());
             if (cursor.expiryMs() != HashValue.NO_EXPIRY) {
-                digest.expires();
+                digest.expires(cursor.expiryMs());
             }
             digest.endElement();
         }

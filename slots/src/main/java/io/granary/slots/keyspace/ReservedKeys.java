@@ -16,6 +16,10 @@ public final class ReservedKeys {
     /** The beginning of the names of keys that say how far this cluster has followed another server. */
     public static final String FOLLOWING = "__granary:following:";
 
+    /** The beginning of the names with which a comparison marks a point of the replication log. No such key is stored. */
+    public static final String MARK = "__granary:mark:";
+
+    private static final byte[] MARK_BYTES = MARK.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] INDEXES_BYTES = INDEXES.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FOLLOWING_BYTES = FOLLOWING.getBytes(StandardCharsets.US_ASCII);
@@ -24,7 +28,12 @@ public final class ReservedKeys {
 
     /** Whether a key is one of them. */
     public static boolean contains(MemorySegment key, long offset, int length) {
-        return isQueue(key, offset, length) || isHidden(key, offset, length);
+        return isQueue(key, offset, length) || isHidden(key, offset, length) || isMark(key, offset, length);
+    }
+
+    /** Whether a name marks a point of the replication log. */
+    public static boolean isMark(MemorySegment key, long offset, int length) {
+        return length > MARK_BYTES.length && beginsWith(MARK_BYTES, key, offset);
     }
 
     /**

@@ -148,7 +148,7 @@ public final class SetKind implements ValueKind {
                 digest.unordered(member.bytes(), member.offset(), member.length());
             } else {
                 digest.part(member.bytes(), member.offset(), member.length());
-                digest.expires();
+                digest.expires(cursor.expiryMs());
                 digest.endElement();
             }
         }

@@ -153,7 +153,7 @@ public final class SortedSetKind implements ValueKind {
             digest.part(member.bytes(), member.offset(), member.length());
             digest.part(text, 0, score.length);
             if (cursor.expiryMs() != ExpiringMembers.NO_EXPIRY) {
-                digest.expires();
+                digest.expires(cursor.expiryMs());
             }
             digest.endElement();
         }

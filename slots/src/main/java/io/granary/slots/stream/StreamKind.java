@@ -52,6 +52,27 @@ public final class StreamKind implements ValueKind {
         }
     }
 
+    /** Leaves out the times and counts of deliveries, and consumers without pending entries, because a replica may have others. */
+    @Override
+    public void digestRest(SlotStore store, long record, ValueDigest digest) {
+        StreamValue stream = new StreamValue(store, record, store.newTrees());
+        digest.ordered(stream.lastId().toString());
+        for (ConsumerGroup group : stream.consumerGroups().all()) {
+            NumberedNames.Name name = group.name();
+            digest.ordered(name.memory(), name.offset(), name.length());
+            digest.ordered(group.lastId() + " " + group.pendingCount());
+            PendingEntries pending = group.pending();
+            pending.forEach(group.number(), () -> digest.ordered(pending.id().toString()));
+            for (ConsumerGroup.Listed owner : group.consumersWithPending()) {
+                byte[] count = Long.toString(owner.pendingCount()).getBytes(StandardCharsets.US_ASCII);
+                digest.part(name.memory(), name.offset(), name.length());
+                digest.part(owner.name().memory(), owner.name().offset(), owner.name().length());
+                digest.part(MemorySegment.ofArray(count), 0, count.length);
+                digest.endElement();
+            }
+        }
+    }
+
     // -- trees
 
     @Override

@@ -13,7 +13,7 @@ import java.util.HexFormat;
  * <p>Each range of lengths has its own formula. Above 240 bytes, the input is read in stripes of 64 bytes: eight accumulators
  * take one word of a stripe each, and are scrambled after every block of 16 stripes.
  */
-final class Xxh3 {
+public final class Xxh3 {
     private static final long PRIME32_1 = 0x9E3779B1L;
     private static final long PRIME32_2 = 0x85EBCA77L;
     private static final long PRIME32_3 = 0xC2B2AE3DL;
@@ -45,7 +45,7 @@ final class Xxh3 {
 
     private Xxh3() {}
 
-    static long hash(MemorySegment bytes, long offset, long length) {
+    public static long hash(MemorySegment bytes, long offset, long length) {
         if (length <= SHORT_MAX) {
             return ofShort(bytes, offset, (int) length);
         }

@@ -44,7 +44,7 @@ final class ValueSum implements ValueDigest {
     }
 
     @Override
-    public void expires() {
+    public void expires(long atMs) {
         element++;
     }
 
