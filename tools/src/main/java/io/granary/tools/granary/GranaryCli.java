@@ -3,15 +3,19 @@ package io.granary.tools.granary;
 import io.granary.node.config.DecodedText;
 import io.granary.slots.SlotSet;
 import io.granary.tools.plan.PlanFile;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
@@ -24,22 +28,30 @@ import picocli.CommandLine.UnmatchedArgumentException;
         description = "Runs a Granary cluster on this machine, and manages clusters of Granary, Redis and Valkey.",
         preprocessor = WordOrder.class,
         synopsisSubcommandLabel = "VERB",
-        commandListHeading = "%nVerbs:%n",
+        commandListHeading = "",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:done", "1:failed", "2:wrong usage", "3:the cluster is not ok"})
 public final class GranaryCli {
 
+    /** The verbs for one task. */
+    private record Task(String heading, List<Class<?>> verbs) {}
+
     /** In the order in which the help lists them. */
-    private static final List<Class<?>> VERBS = List.of(
-            UpCommand.class, DownCommand.class, StatusCommand.class,
-            CreateCommand.class, CheckCommand.class, FixCommand.class, InfoCommand.class,
-            AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class, UndoCommand.class,
-            PromiseCommand.class, CallCommand.class, SetTimeoutCommand.class,
-            FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, RejoinCommand.class, ImportCommand.class,
-            ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class,
-            BackupCommand.class, RestoreCommand.class, CheckRdbCommand.class, CheckAofCommand.class, TopCommand.class,
-            DashboardCommand.class,
-            CompletionCommand.class, VersionCommand.class, HelpCommand.class);
+    private static final List<Task> TASKS = List.of(
+            new Task("Run a cluster on this machine", List.of(UpCommand.class, DownCommand.class)),
+            new Task("Watch a cluster", List.of(StatusCommand.class, InfoCommand.class, TopCommand.class, DashboardCommand.class)),
+            new Task("Check and repair", List.of(CheckCommand.class, CompareCommand.class, FixCommand.class)),
+            new Task("Set up and change nodes", List.of(
+                    CreateCommand.class, AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class,
+                    PromiseCommand.class, SetTimeoutCommand.class, CallCommand.class)),
+            new Task("Move slots", List.of(ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class)),
+            new Task("Move in, or keep a standby", List.of(
+                    FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, RejoinCommand.class, ImportCommand.class)),
+            new Task("Back up and restore", List.of(
+                    BackupCommand.class, RestoreCommand.class, UndoCommand.class, CheckRdbCommand.class, CheckAofCommand.class)),
+            new Task("About this program", List.of(CompletionCommand.class, VersionCommand.class, HelpCommand.class)));
+
+    private static final List<Class<?>> VERBS = TASKS.stream().flatMap(task -> task.verbs().stream()).toList();
 
     /** These two describe all verbs. */
     private static final Set<Class<?>> ABOUT_ALL = Set.of(CompletionCommand.class, HelpCommand.class);
@@ -59,13 +71,14 @@ public final class GranaryCli {
      */
     static CommandLine commandLine(String... words) {
         List<Class<?>> called = VERBS.stream().filter(verb -> words.length > 0 && !ABOUT_ALL.contains(verb))
-                .filter(verb -> Objects.requireNonNull(verb.getAnnotation(Command.class)).name().equals(words[0])).toList();
+                .filter(verb -> name(verb).equals(words[0])).toList();
         CommandLine line = new CommandLine(new GranaryCli());
         (called.isEmpty() ? VERBS : called).forEach(line::addSubcommand);
         addHelp(line.getCommandSpec());
         line.getSubcommands().values().forEach(verb -> addHelp(verb.getCommandSpec()));
+        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, GranaryCli::verbsByTask);
         line.setExpandAtFiles(false);
-        line.setColorScheme(CommandLine.Help.defaultColorScheme(colours() ? Ansi.ON : Ansi.OFF));
+        line.setColorScheme(Help.defaultColorScheme(colours() ? Ansi.ON : Ansi.OFF));
         FailureReport failures = new FailureReport();
         line.setExecutionExceptionHandler(failures).setParameterExceptionHandler(failures);
         line.setExecutionStrategy(GranaryCli::run);
@@ -73,6 +86,22 @@ public final class GranaryCli {
         line.registerConverter(Weight.class, Weight::parse);
         line.registerConverter(SlotSet.class, GranaryCli::slots);
         return line;
+    }
+
+    private static String name(Class<?> verb) {
+        return Objects.requireNonNull(verb.getAnnotation(Command.class)).name();
+    }
+
+    private static String verbsByTask(Help help) {
+        StringBuilder text = new StringBuilder();
+        for (Task task : TASKS) {
+            Map<String, Help> verbs = new LinkedHashMap<>(help.subcommands());
+            verbs.keySet().retainAll(task.verbs().stream().map(GranaryCli::name).toList());
+            if (!verbs.isEmpty()) {
+                text.append(help.createHeading("%n%s:%n", task.heading())).append(help.commandList(verbs));
+            }
+        }
+        return text.toString();
     }
 
     /** Where {@code -h} names a host, only {@code --help} is the option for help; see {@link WordOrder}. */

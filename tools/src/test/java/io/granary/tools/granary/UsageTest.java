@@ -11,6 +11,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -182,6 +183,19 @@ class UsageTest {
                     .contains(verb.equals("help") ? "" : "granary " + verb);
         });
         assertThat(all.out()).contains("Exit codes").contains("3   the cluster is not ok");
+    }
+
+    @Test
+    void helpListsEachVerbUnderExactlyOneTask() {
+        String help = Run.expecting(0, "help").out();
+        List<List<String>> tasks = Stream.of(help.substring(0, help.indexOf("Exit codes")).split("\\R\\R")).skip(1)
+                .map(task -> task.lines().filter(line -> line.matches(" {2}[a-z].*")).map(line -> line.strip().split(" ")[0]).toList())
+                .toList();
+
+        assertThat(tasks).contains(List.of("reshard", "rebalance", "apply")).allSatisfy(verbs -> assertThat(verbs).hasSizeBetween(2, 8));
+        assertThat(tasks.stream().flatMap(List::stream))
+                .containsExactlyInAnyOrderElementsOf(GranaryCli.commandLine().getSubcommands().keySet());
+        assertThat(help).containsSubsequence("Move slots:", "  reshard ");
     }
 
     @Test
