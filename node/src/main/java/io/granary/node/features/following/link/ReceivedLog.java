@@ -5,6 +5,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableSet;
@@ -20,9 +21,10 @@ final class ReceivedLog implements AutoCloseable {
     private static final long FILE_BYTES_MAX = 64L << 20;
     private static final int READ_BYTES_MAX = 128 * 1024;
     private static final String PREFIX = "log-";
-    /** What an upstream adds to its log while nothing changes. */
-    private static final List<byte[]> IDLE_REQUESTS = List.of(
-            RequestEncoder.encode("PING"), RequestEncoder.encode("REPLCONF", "GETACK", "*"));
+    private static final byte[] PING = RequestEncoder.encode("PING");
+    /** The argument of GETACK may name the counted replicas of a primary. This is enough for a dozen of them. */
+    private static final int ARGUMENT_BYTES_MAX = 1024;
+    private static final int LINE_END_BYTES = 2;
 
     private final Folder folder;
     private final Signal news;
@@ -101,20 +103,32 @@ final class ReceivedLog implements AutoCloseable {
         news.raise();
     }
 
-    /** The number of remaining bytes without the idle requests at their end. A request that arrives in parts counts as a change. */
+    /** The number of remaining bytes without the pings and GETACKs at their end. A request in parts counts as a change. */
     private static int lengthOfChanges(ByteBuffer bytes) {
         int length = bytes.remaining();
         int former = -1;
         while (length != former) {
             former = length;
-            for (byte[] request : IDLE_REQUESTS) {
-                int before = length - request.length;
-                if (before >= 0 && bytes.slice(bytes.position() + before, request.length).equals(ByteBuffer.wrap(request))) {
-                    length = before;
-                }
-            }
+            length = lengthWithout(PING, bytes, length);
+            length = lengthWithout(getAck(bytes, length), bytes, length);
         }
         return length;
+    }
+
+    private static int lengthWithout(byte[] request, ByteBuffer bytes, int length) {
+        int before = length - request.length;
+        return before >= 0 && bytes.slice(bytes.position() + before, request.length).equals(ByteBuffer.wrap(request)) ? before : length;
+    }
+
+    /** The GETACK whose argument is the last line of some bytes. One line cannot hide another request. */
+    private static byte[] getAck(ByteBuffer bytes, int length) {
+        int end = Math.max(0, length - LINE_END_BYTES);
+        int from = end;
+        while (from > Math.max(0, end - ARGUMENT_BYTES_MAX) && bytes.get(bytes.position() + from - 1) != '\n') {
+            from--;
+        }
+        String argument = StandardCharsets.US_ASCII.decode(bytes.slice(bytes.position() + from, end - from)).toString();
+        return RequestEncoder.encode("REPLCONF", "GETACK", argument);
     }
 
     private void requireOpen() throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.persistence.disk.FileDisk;
+import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,6 +30,18 @@ class ReceivedLogTest {
             assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(new byte[] {3, 4}));
             assertThat(log.read(1004, read.clear())).as("the end").isZero();
             assertThat(log.end()).isEqualTo(1004);
+        }
+    }
+
+    @Test
+    void requestsThatChangeNoDataDoNotMoveTheEndOfTheChanges() throws IOException {
+        byte[] change = RequestEncoder.encode("SET", "GETACK", "7::");
+        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 0, new Signal())) {
+            log.append(ByteBuffer.wrap(change));
+            log.append(ByteBuffer.allocate(1000).put(RequestEncoder.encode("REPLCONF", "GETACK", "7:" + "a".repeat(40) + ":session"))
+                    .put(RequestEncoder.encode("PING")).put(RequestEncoder.encode("REPLCONF", "GETACK", "*")).flip());
+
+            assertThat(log.changesEnd()).isEqualTo(change.length);
         }
     }
 
