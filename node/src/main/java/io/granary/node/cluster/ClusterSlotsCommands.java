@@ -17,6 +17,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.DatabaseNumbers;
+import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.Arrays;
@@ -147,7 +148,9 @@ public final class ClusterSlotsCommands {
         StripeLock lock = call.keyspace().lock((int) slot);
         lock.lock();
         try {
-            call.reply().integer(stores(call, (int) slot).stream().mapToLong(SlotStore::size).sum());
+            boolean markers = showsMarkers((int) slot);
+            call.reply().integer(stores(call, (int) slot).stream()
+                    .mapToLong(store -> markers ? store.size() : store.sizeWithoutMarkers()).sum());
         } finally {
             lock.unlock();
         }
@@ -162,7 +165,7 @@ public final class ClusterSlotsCommands {
         StripeLock lock = call.keyspace().lock((int) slot);
         lock.lock();
         try {
-            replyKeys(call.reply(), stores(call, (int) slot), count);
+            replyKeys(call.reply(), stores(call, (int) slot), count, showsMarkers((int) slot));
         } finally {
             lock.unlock();
         }
@@ -174,21 +177,35 @@ public final class ClusterSlotsCommands {
      */
     private List<SlotStore> stores(SlotCall call, int slot) {
         DatabaseNumbers numbers = call.keyspace().numbers();
-        ClusterView view = services.view();
-        boolean moves = view.migratingTo(slot) != null || view.importingFrom(slot) != null;
+        boolean moves = isOpen(slot);
         return call.keyspace().stores(slot).stream().filter(store -> store.database() == call.database()
                 || call.database() == 0 && (moves || numbers.isStandalone(store.database()))).toList();
     }
 
+    private boolean isOpen(int slot) {
+        ClusterView view = services.view();
+        return view.migratingTo(slot) != null || view.importingFrom(slot) != null;
+    }
+
+    /**
+     * The markers of following are no keys for clients. But a tool must find them in a slot that it has to empty, because SETSLOT, RESET
+     * and REPLICATE refuse while they are there.
+     */
+    private boolean showsMarkers(int slot) {
+        return isOpen(slot) || !services.view().isOfMyShard(slot);
+    }
+
     /** Replies with the first keys of a slot, database by database. A name that is in several of them is there once. */
-    private static void replyKeys(ReplyWriter reply, List<SlotStore> stores, long count) {
+    private static void replyKeys(ReplyWriter reply, List<SlotStore> stores, long count, boolean markers) {
         long mark = reply.buffer().mark();
         long replied = 0;
         for (int i = 0; i < stores.size(); i++) {
             SlotStore store = stores.get(i);
             List<SlotStore> before = stores.subList(0, i);
             LongPredicate isNew = record -> before.stream().allMatch(other -> other.find(store.key(record)) == SlotStore.NONE);
-            for (long record : records(store, (int) Math.min(count - replied, store.size()), isNew)) {
+            LongPredicate isShown = record -> markers
+                    || !ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record));
+            for (long record : records(store, (int) Math.min(count - replied, store.size()), isShown.and(isNew))) {
                 reply.bulk(store.memory(), store.keyOffset(record), store.keyLength(record));
                 replied++;
             }

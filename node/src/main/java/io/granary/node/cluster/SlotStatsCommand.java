@@ -48,7 +48,7 @@ public final class SlotStatsCommand {
         this.keyspace = keyspace;
         this.statistics = statistics;
         metrics = List.of(
-                new Metric("key-count", keyspace::sizeOfSlot),
+                new Metric("key-count", keyspace::sizeOfSlotWithoutMarkers),
                 new Metric("cpu-usec", slot -> statistics.get().micros(slot)),
                 new Metric("network-bytes-in", slot -> statistics.get().bytesIn(slot)),
                 new Metric("network-bytes-out", slot -> statistics.get().bytesOut(slot)),

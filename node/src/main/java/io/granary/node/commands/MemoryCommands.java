@@ -148,7 +148,7 @@ public final class MemoryCommands {
         for (int db : keyspace.numbers().atServer(call.session().database()).toArray()) {
             if (keyspace.size(db) > 0) {
                 databases.add(db);
-                keys += keyspace.size(db);
+                keys += keyspace.sizeForClients(db);
             }
         }
         ReplyWriter reply = call.reply();

@@ -48,8 +48,8 @@ final class Database {
     private int[] persistedHashes = {};
 
     /**
-     * For each slot, the number of keys that programs must not find ({@link ReservedKeys#isHidden}). Empty until there is one. Written and
-     * read as {@link #counts}.
+     * For each slot, the number of keys that programs must not find ({@link ReservedKeys#isHidden}), and then how many of them are
+     * {@linkplain ReservedKeys#isOfFollowing markers}. Empty until there is one. Written and read as {@link #counts}.
      */
     private int[] internal = {};
 
@@ -164,20 +164,29 @@ final class Database {
     }
 
     long internal(int slot) {
+        return internalAt(slot - first << 1);
+    }
+
+    long markers(int slot) {
+        return internalAt((slot - first << 1) + 1);
+    }
+
+    private long internalAt(int at) {
         int[] now = internal;
-        int at = slot - first;
         return at >= 0 && at < now.length ? now[at] : 0;
     }
 
-    void addToInternal(int slot, int delta) {
-        int[] now = internal;
-        (now.length == 0 ? fullInternal() : now)[slot - first] += delta;
+    void addToInternal(int slot, int delta, boolean isMarker) {
+        int[] known = internal;
+        int[] now = known.length == 0 ? fullInternal() : known;
+        now[slot - first << 1] += delta;
+        now[(slot - first << 1) + 1] += isMarker ? delta : 0;
         totals().internal.add(delta);
     }
 
     private synchronized int[] fullInternal() {
         if (internal.length == 0) {
-            internal = new int[used];
+            internal = new int[2 * used];
         }
         return internal;
     }
@@ -261,7 +270,8 @@ final class Database {
         counts[at << 1] = 0;
         counts[(at << 1) + 1] = 0;
         if (internal.length > 0) {
-            internal[at] = 0;
+            internal[at << 1] = 0;
+            internal[(at << 1) + 1] = 0;
         }
     }
 

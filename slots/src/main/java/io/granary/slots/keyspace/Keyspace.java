@@ -166,6 +166,15 @@ public final class Keyspace implements AutoCloseable {
         return sum;
     }
 
+    /** As {@link #sizeOfSlot}, but without the {@linkplain ReservedKeys#isOfFollowing markers of following}. */
+    public long sizeOfSlotWithoutMarkers(int slot) {
+        long sum = 0;
+        for (int i = 0; i < databases.length; i = numbers.nextAt(slot, i)) {
+            sum += databases[i].size(slot) - databases[i].markers(slot);
+        }
+        return Math.max(0, sum);
+    }
+
     /** The number of slots: {@link Slot#COUNT} in cluster mode, otherwise 1. */
     public int slots() {
         return 1 << slotBits;

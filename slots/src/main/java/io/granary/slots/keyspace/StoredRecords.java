@@ -55,6 +55,11 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
         return database.size(slot);
     }
 
+    /** As {@link #size}, but without the {@linkplain ReservedKeys#isOfFollowing markers of following}. */
+    public final long sizeWithoutMarkers() {
+        return Math.max(0, size() - database.markers(slot));
+    }
+
     /** The number of keys with an expiry. May be read without the lock. */
     public final long expiring() {
         return database.expiring(slot);

@@ -120,7 +120,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         database.groups.added(slot, group, heap.capacity(record), expires);
         database.addToSize(slot, 1);
         if (ReservedKeys.isHidden(key, keyOffset, keyLength)) {
-            database.addToInternal(slot, 1);
+            database.addToInternal(slot, 1, ReservedKeys.isOfFollowing(key, keyOffset, keyLength));
         }
         database.kindChanged(slot, 0, kind);
         if (expires) {
@@ -437,7 +437,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         table.drop(place, hash);
         database.addToSize(slot, -1);
         if (ReservedKeys.isHidden(memory, keyOffset(record), keyLength(record))) {
-            database.addToInternal(slot, -1);
+            database.addToInternal(slot, -1, ReservedKeys.isOfFollowing(memory, keyOffset(record), keyLength(record)));
         }
         database.kindChanged(slot, kind(record), 0);
         forgetNotes(hash);

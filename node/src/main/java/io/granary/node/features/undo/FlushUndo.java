@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** UNDO: decides how long the node keeps the keys that FLUSHALL and FLUSHDB have deleted, and brings them back. */
@@ -112,7 +113,7 @@ public final class FlushUndo implements NodeFeature {
     @Override
     public void report(ProblemReport report) {
         long keys = flushed.keys();
-        if (keys > 0 && !condition.replica() && keys > keyspace.size()) {
+        if (keys > 0 && !condition.replica() && keys > IntStream.range(0, keyspace.databases()).mapToLong(keyspace::sizeForClients).sum()) {
             report.add(Problem.of(ProblemCode.KEYS_FLUSHED, Effect.NONE, String.format(Locale.ROOT,
                             "has just deleted %,d %s with FLUSHALL or FLUSHDB", keys, keys == 1 ? "key" : "keys"))
                     .fact("keys", keys).fact("bytes", flushed.bytes()));

@@ -11,6 +11,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,6 +53,24 @@ final class FollowedStepsInClusterTest {
                 // the runners end also after a failure
                 end.compareAndSet(Long.MAX_VALUE, 0);
             }
+        }
+    }
+
+    /** The source of the move refuses SETSLOT NODE while it has the marker. */
+    @Simulated
+    @Tag("system")
+    void aToolFindsTheMarkerOnlyInASlotThatMovesKeyByKey() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Connection owner = Connection.raw(cluster.node(0).port());
+                Connection runner = Connection.raw(cluster.node(0).port())) {
+            String copyNumber = Long.toString(FollowedStepsTest.follow(cluster));
+            assertThat(runner.cli("CLUSTER", "FOLLOWED", "BEGIN", "link", copyNumber)).isEqualTo("OK");
+            assertThat(runner.cli("CLUSTER", "FOLLOWED", "CLEAR", "5", copyNumber)).isEqualTo("(integer) 1");
+            assertThat(owner.cli("CLUSTER", "GETKEYSINSLOT", "5", "10")).isEqualTo("(empty array)");
+
+            assertThat(owner.cli("CLUSTER", "SETSLOT", "5", "MIGRATING", cluster.node(1).id().toString())).isEqualTo("OK");
+
+            assertThat(owner.cli("CLUSTER", "COUNTKEYSINSLOT", "5")).isEqualTo("(integer) 1");
+            assertThat(owner.cli("CLUSTER", "GETKEYSINSLOT", "5", "10")).contains("__granary:following:");
         }
     }
 

@@ -163,9 +163,9 @@ final class FollowedStepsTest {
             assertThat(step(runner, 0, 1, "SET " + KEY + " 1")).isEqualTo("(integer) 2");
             assertThat(client.cli("KEYS", "*")).isEqualTo("1) \"" + KEY + "\"");
             await().until(() -> client.cli("DBSIZE").equals("(integer) 1"));
+            assertThat(client.cli("CLUSTER", "COUNTKEYSINSLOT", "0")).isEqualTo("(integer) 1");
         }
         end();
-        await().until(() -> client.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
         assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 0");
     }
 

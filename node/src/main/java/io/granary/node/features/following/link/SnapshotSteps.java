@@ -89,9 +89,10 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             endBatch();
             database = entry.database();
         }
-        keys++;
+        boolean isMarker = LeftOut.hasKey(entry.key().segment(), entry.key().length());
+        keys += isMarker ? 0 : 1;
         slot = target.slotOf(database, entry.key());
-        if (slots.contains(slot) && !LeftOut.hasKey(entry.key().segment(), entry.key().length())) {
+        if (slots.contains(slot) && !isMarker) {
             restore(entry);
         }
         if (batch.isFull()) {
