@@ -50,6 +50,9 @@ public final class MemoryCheck {
     /** A key is taken to replace itself unless its estimate is higher than this multiple of the present key. */
     private static final int SAME_KEY_FACTOR = 2;
 
+    /** The memory for the marker that a standby has in each slot, with its place in a table. */
+    private static final long MARKER_BYTES = 160;
+
     private final Survey cluster;
     private final Access access;
     private final boolean refuses;
@@ -170,9 +173,14 @@ public final class MemoryCheck {
         before(target).stream().filter(limit -> demand.bytesFor(limit) > 0).forEach(filled::add);
     }
 
-    /** Requires that no target is above a limit at which it evicts keys. */
-    public void requireNoExcess() throws IOException {
-        requireNone(cluster.primaries().stream().flatMap(primary -> before(primary.address()).stream())
+    /**
+     * Requires that no target is above a limit at which it evicts keys.
+     *
+     * @param standby whether the markers of the slots may exceed {@code maxmemory}, because the active site has filled it without them
+     */
+    public void requireNoExcess(boolean standby) throws IOException {
+        requireNone(cluster.primaries().stream().flatMap(primary -> before(primary.address()).stream()
+                        .map(limit -> limit.without(standby ? MARKER_BYTES * primary.slots().size() : 0)))
                 .flatMap(limit -> limit.excess(cluster).stream()).toList(), NO_ROOM + "; nothing was changed");
     }
 

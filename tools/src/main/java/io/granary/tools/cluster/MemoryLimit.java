@@ -84,6 +84,12 @@ public record MemoryLimit(
         return limitBytes == 0 ? Long.MAX_VALUE : limitBytes - usedBytes;
     }
 
+    /** This limit at a node that has freed some bytes outside its memory groups. */
+    MemoryLimit without(long bytes) {
+        long freed = group.equals(WHOLE_NODE) ? bytes : 0;
+        return new MemoryLimit(node, group, usedBytes - freed, limitBytes, evicts, evictedKeys, clusterWide);
+    }
+
     /** The limit with the same name among those of a node. */
     Optional<MemoryLimit> in(List<MemoryLimit> limits) {
         return limits.stream().filter(other -> other.group.equals(group)).findFirst();

@@ -79,7 +79,7 @@ final class TakeOverCommand implements Callable<Integer> {
                 options.consent().requireAtTerminal(options.screen(), pair.difference().stream().toList());
             }
             // the limits of memory groups apply to the copied keys only from now on
-            limits.check(survey, options).requireNoExcess();
+            limits.check(survey, options).requireNoExcess(pair != null);
             requireShortLag(follower);
             if (planned != null) {
                 planned.run();
