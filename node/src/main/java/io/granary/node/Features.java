@@ -69,7 +69,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), copies.appendOnlyFile()::makeDurable,
                 peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(),
-                node::services, peers.agreement().travelling()), copies.replicas(), clients.registry(), base.surroundings().disk());
+                node::services, peers.agreement().travelling(), () -> peers.cluster().olderMembers()),
+                copies.replicas(), clients.registry(), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

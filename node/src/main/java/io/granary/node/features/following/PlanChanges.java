@@ -187,10 +187,6 @@ public final class PlanChanges {
             connection.order(END_MS, request);
             return true;
         } catch (NodeConnection.Refusal refusal) {
-            if (refusal.text().equals(Errors.SYNTAX.text()) && request.length == 4 && request[2].equals("END")) {
-                // release 0.2 takes no name of a runner
-                return orderAt(node, lateNanos, "CLUSTER", "FOLLOW", "END");
-            }
             log.warning(node.address() + " refuses to take over: " + refusal.text());
             return false;
         } catch (IOException _) {

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
@@ -19,6 +20,7 @@ import io.granary.node.system.Deadline;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
@@ -31,12 +33,13 @@ import java.util.function.Supplier;
  * @param acknowledgements those of the replicas of this node
  * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
  * @param history the replication log of this node
+ * @param olderMembers for each member that this process has heard on the bus: whether it runs a release before 0.4.0
  */
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
         Acknowledgements acknowledgements, LongPredicate durable, NodeConnector nodes, Supplier<ByteBufAllocator> allocator,
         Configuration configuration, Clock clock, Faults faults, NodeLog log, Following following, ReplicationLog history,
-        Supplier<DispatchServices> dispatch, TravellingState travelling) {
+        Supplier<DispatchServices> dispatch, TravellingState travelling, Supplier<Map<NodeId, Boolean>> olderMembers) {
 
     private static final int LEASE_MS = 250;
     private static final long LEASE_POLL_NANOS = 2_000_000;

@@ -6,7 +6,6 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.Parallel;
 import io.granary.node.network.NodeConnection;
-import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +42,7 @@ final class UndoCheck {
         Map<String, String> failures = new ConcurrentSkipListMap<>();
         Parallel.atEach(others.stream().filter(node -> onlyOwner || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
             try {
-                confirm(node, myself, plan);
+                confirm(node, myself);
             } catch (IOException failure) {
                 failures.put(node.address(), String.valueOf(failure.getMessage()));
             }
@@ -56,17 +55,9 @@ final class UndoCheck {
         }
     }
 
-    private void confirm(NodeView node, NodeView runner, FollowPlan plan) throws IOException {
+    private void confirm(NodeView node, NodeView runner) throws IOException {
         try (NodeConnection connection = services.nodes().begin(node)) {
-            try {
-                connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
-            } catch (NodeConnection.Refusal refusal) {
-                if (!refusal.text().equals(Errors.SYNTAX.text())) {
-                    throw refusal;
-                }
-                // release 0.2 can only tell that it would take steps
-                connection.order(ANSWER_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
-            }
+            connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
         }
     }
 

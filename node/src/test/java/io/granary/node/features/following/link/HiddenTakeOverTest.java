@@ -116,6 +116,30 @@ class HiddenTakeOverTest {
         }
     }
 
+    /** A node of release 0.2 would undo the take-over without asking the others. The runner has restarted, and has not heard this node. */
+    @Simulated
+    void noTakeOverBeginsWhileTheReleaseOfAMemberIsUnknown() {
+        try (SourceNode source = SourceNode.start();
+                EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, "--enable-debug-command", "yes", "--appendonly", "yes")) {
+            EmbeddedNode runner = cluster.node(0);
+            EmbeddedNode replica = cluster.node(1);
+            source.followWith(cluster);
+            source.awaitEqual(cluster);
+            replica.stop();
+            runner.stop();
+            runner.start();
+            source.ask("SET", "key", "value");
+            await().atMost(LONG).pollInterval(POLL).until(() -> cli(runner, "GET", "key").contains("value"));
+
+            assertThat(ask(runner, "CLUSTER", "FOLLOW", "TAKEOVER")).contains(replica.address() + " may run a release before 0.3.0");
+            assertThat(accepts(source)).isTrue();
+
+            replica.start();
+            await().atMost(LONG).pollInterval(POLL).until(replica::isInSync);
+            assertThat(ask(runner, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"sourceRefusesWrites\":true");
+        }
+    }
+
     /** Returns the first runner, which still has its decision. The second one has undone it and failed, and the server has a new key. */
     private EmbeddedNode missTheUndo(SourceNode source, EmbeddedCluster cluster) throws IOException {
         try (Connection operator = Connection.to(cluster.node(0).port())) {
