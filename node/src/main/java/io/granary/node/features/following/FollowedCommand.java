@@ -34,7 +34,8 @@ import java.util.stream.IntStream;
  * CLUSTER FOLLOWED BEGIN link copy           +OK. From then on the connection carries only what follows
  *
  * SELECT number                              the database of the next steps, as the upstream numbers them
- * CLUSTER FOLLOWED CLEAR slot copy           deletes the keys of a slot, unless this copy has done so before
+ * CLUSTER FOLLOWED KEEP hashes               adds to the {@link KeptNames} of the next CLEAR. Since 0.4.0
+ * CLUSTER FOLLOWED CLEAR slot copy           deletes the other keys of a slot, unless this copy has done so before
  * CLUSTER FOLLOWED STEP slot copy previous position
  * one request, or MULTI ... EXEC             the changes of the step
  * CLUSTER FOLLOWED READ slot

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Marker {
 
-    /** The slot is being emptied for the copy. */
+    /** The positions of the steps of a snapshot are below this one, and those of the log are not. */
+    public static final long FIRST_OF_LOG = 1L << 62;
+
+    /** The slot is being cleared for the copy. */
     static final long CLEARING = StepRefusal.Gap.NOT_CLEARED;
 
     private static final int BYTES_MAX = 128;
@@ -42,7 +45,7 @@ public final class Marker {
         return copyNumber;
     }
 
-    /** The position of the last step; {@link #CLEARING} if the slot was not emptied for the copy yet. */
+    /** The position of the last step; {@link #CLEARING} if the slot was not cleared for the copy yet. */
     long position() {
         return position;
     }

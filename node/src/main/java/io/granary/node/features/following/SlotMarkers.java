@@ -44,7 +44,7 @@ public final class SlotMarkers {
         });
     }
 
-    /** The number of the copy in a slot; 0 if it has none, or is being emptied. */
+    /** The number of the copy in a slot; 0 if it has none, or is being cleared. */
     public long copyNumber(int slot) {
         return positions[slot] == Marker.CLEARING ? 0 : copyNumbers[slot];
     }

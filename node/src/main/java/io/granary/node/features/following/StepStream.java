@@ -39,6 +39,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
 
     private static final int STEP_WORDS = 7;
     private static final int CLEAR_WORDS = 5;
+    private static final int KEEP_WORDS = 4;
     private static final int READ_WORDS = 4;
 
     private final DispatchServices services;
@@ -161,6 +162,8 @@ final class StepStream implements AppliedStream, StreamReceiver {
         if (request.is(2, "STEP") && request.count() == STEP_WORDS) {
             steps.begin(slot(), number(4), number(5), number(6));
             begun = true;
+        } else if (request.is(2, "KEEP") && request.count() == KEEP_WORDS && request.length(3) % Long.BYTES == 0) {
+            steps.keep(request.bytes().asSlice(request.offset(3), request.length(3)));
         } else if (request.is(2, "CLEAR") && request.count() == CLEAR_WORDS) {
             if (!steps.clear(slot(), number(4), this::isLate)) {
                 return false;
@@ -280,6 +283,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
         closed = true;
         hasMore = false;
         queue.clear();
+        steps.forgetKept();
         commands.close();
     }
 }

@@ -25,6 +25,7 @@ import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -62,6 +63,11 @@ final class Steps {
 
     /** Whether the memory was full at the last check. */
     private boolean full;
+
+    // the present CLEAR: the keys that it keeps, and where its scan continues
+    private final KeptNames kept = new KeptNames();
+    private int scannedDatabase;
+    private long cursor;
 
     // the present step
     private int slot;
@@ -119,14 +125,30 @@ final class Steps {
 
     // ---- CLEAR
 
+    /** The next CLEAR keeps the keys with these hashes. */
+    void keep(MemorySegment hashes) {
+        kept.add(hashes);
+    }
+
+    /** Forgets the hashes, and frees their memory. */
+    void forgetKept() {
+        kept.clear();
+        scannedDatabase = 0;
+        cursor = 0;
+    }
+
     /**
-     * Deletes the keys of a slot in the databases of the target, unless this copy has done so before. Returns false if the time is over
-     * before that. Then the caller calls this again.
+     * Deletes the keys of a slot in the databases of the target, except the kept ones, unless this copy has done so before. Returns false
+     * if the time is over before that. Then the caller calls this again.
      */
     boolean clear(int ofKeys, long newCopyNumber, BooleanSupplier late) throws StepException {
         slot = ofKeys;
         copyNumber = newCopyNumber;
-        return repeat(this::clearSome, late);
+        boolean cleared = repeat(this::clearSome, late);
+        if (cleared) {
+            forgetKept();
+        }
+        return cleared;
     }
 
     private boolean repeat(Runnable part, BooleanSupplier late) throws StepException {
@@ -149,12 +171,44 @@ final class Steps {
             done = true;
         } else {
             // also before the last deletion, so that no step of an earlier copy comes in between
-            boolean more = deleteSome(database -> standby || isAtFirstServer(database));
+            boolean more = kept.isEmpty() ? deleteSome(this::isOfTarget) : deleteSomeLeftovers();
             if (!more || marker.copyNumber() < copyNumber) {
                 mark(more ? Marker.CLEARING : 0);
             }
             done = !more;
         }
+    }
+
+    /** Checks the next keys of the slot, and deletes those that are not kept. Returns false if all were checked before. */
+    private boolean deleteSomeLeftovers() {
+        for (SlotStore store : keyspace.stores(slot)) {
+            if (store.database() >= scannedDatabase && isOfTarget(store.database())) {
+                List<Long> found = new ArrayList<>();
+                cursor = store.table().scan(cursor, DELETED_AT_ONCE, record -> {
+                    if (isLeftover(store, record)) {
+                        found.add(record);
+                    }
+                });
+                if (!found.isEmpty()) {
+                    commands.delete(store, found);
+                }
+                scannedDatabase = store.database() + (cursor == 0 ? 1 : 0);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isLeftover(SlotStore store, long record) {
+        int atUpstream = standby ? numbers.inFile(store.database()) : numbers.forClients(store.database());
+        long offset = store.keyOffset(record);
+        int length = store.keyLength(record);
+        return !ReservedKeys.isOfFollowing(store.memory(), offset, length)
+                && !kept.contains(KeptNames.hash(copyNumber, atUpstream, store.memory(), offset, length));
+    }
+
+    private boolean isOfTarget(int database) {
+        return standby || isAtFirstServer(database);
     }
 
     private boolean isAtFirstServer(int database) {
@@ -297,10 +351,22 @@ final class Steps {
             // SWAPDB would move it, and FLUSHALL delete it only on this node
             marker.remove(commands, keyspace.store(first, slot));
         }
+        if (position < Marker.FIRST_OF_LOG && command.name().equals("RESTORE")) {
+            deleteIfNoted(request);
+        }
         String error = commands.repeat(command, request);
         if (error != null) {
             refusal = ERROR_OF_REQUEST.matcher(error).matches()
                     ? new Rejected(slot, error + " ('" + command.fullName() + "')") : new Failed(error);
+        }
+    }
+
+    /** RESTORE would keep what BLESS and LIMIT have set for the key of the former copy. */
+    private void deleteIfNoted(Request restore) {
+        SlotStore store = keyspace.store(commands.database(), slot);
+        long record = store.find(restore.bytes(), restore.offset(1), restore.length(1));
+        if (record != SlotStore.NONE && (store.notes().isBlessed(record) || store.notes().limit(record) != null)) {
+            commands.delete(store, List.of(record));
         }
     }
 

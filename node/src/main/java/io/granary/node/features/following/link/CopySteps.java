@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings one copy to the owners of the slots: empties the slots, then sends the snapshot, and then the log for as long as it comes. After
- * any failure it returns to the last place up to which the owners have everything. For one thread.
+ * Brings one copy to the owners of the slots: deletes the keys that the snapshot lacks, then sends the snapshot, and then the log for as
+ * long as it comes. After any failure it returns to the last place up to which the owners have everything. For one thread.
  */
 final class CopySteps {
 
@@ -30,6 +30,7 @@ final class CopySteps {
     private static final long RETRY_MS = 20;
 
     private final Copy copy;
+    private final SnapshotNames names;
     private final Target target;
     /** The slots that the copy has at its beginning. */
     private final SlotSet slots;
@@ -54,9 +55,10 @@ final class CopySteps {
      * @param confirmed gets each place up to which the owners have everything
      */
     CopySteps(
-            Copy copy, Target target, Checkpoint start, @Nullable MovedSlots moved, LeftOut leftOut, ClusterFunctions functions,
-            LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
+            Copy copy, SnapshotNames names, Target target, Checkpoint start, @Nullable MovedSlots moved, LeftOut leftOut,
+            ClusterFunctions functions, LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
         this.copy = copy;
+        this.names = names;
         results = new Results(copy.number());
         this.target = target;
         this.moved = moved;
@@ -153,7 +155,9 @@ final class CopySteps {
         if (place.stage() == Stage.CLEAR) {
             dropMovedSlots();
             for (int slot : progress.slots().toArray()) {
-                owners.of(slot).clear(slot, progress.copyNumber(slot));
+                Outlet owner = owners.of(slot);
+                names.send(slot, owner);
+                owner.clear(slot, progress.copyNumber(slot));
             }
             place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
             confirm(place, owners);
@@ -181,6 +185,7 @@ final class CopySteps {
                 }
                 progress.at(steps.place(), owners, !more);
                 if (progress.oldest().stage() == Stage.LOG) {
+                    names.close();
                     copy.deleteTo(progress.oldest().offset());
                 }
                 if (moved != null) {

@@ -63,7 +63,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     private volatile @Nullable SlotSet keptSlots;
     /** Why the stored state cannot be read or written, or null. */
     private volatile @Nullable String problem;
-    /** Whether the owners may lack keys, because no snapshot was loaded to its end since the slots were emptied. */
+    /** Whether the owners may lack keys, because no snapshot was loaded to its end since the slots were cleared. */
     private volatile boolean incomplete = true;
 
     private volatile boolean lost;
@@ -240,13 +240,13 @@ public final class Link implements Intake.Listener, AutoCloseable {
     /** Sends a copy to the owners, until it is closed. */
     private void send(Copy copy, Checkpoint first, RunnerStore stored) throws InterruptedException, IOException {
         moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
-        try {
-            Checkpoint start = first.place().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, stored);
+        try (SnapshotNames names = new SnapshotNames(folder, copy.number())) {
+            Checkpoint start = first.place().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, names, stored);
             if (start == null) {
                 return;
             }
-            CopySteps steps = new CopySteps(copy, target, start, moved, new LeftOut(plan.leaveOut()), new ClusterFunctions(services),
-                    services, () -> owners(copy), news, checkpoint -> confirmed(copy, checkpoint, stored));
+            CopySteps steps = new CopySteps(copy, names, target, start, moved, new LeftOut(plan.leaveOut()),
+                    new ClusterFunctions(services), services, () -> owners(copy), news, place -> confirmed(copy, place, stored));
             update(copy, now -> now.sentBy(steps));
             steps.run();
         } catch (StepException refused) {
@@ -269,12 +269,14 @@ public final class Link implements Intake.Listener, AutoCloseable {
      * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep their
      * keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
      */
-    private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, RunnerStore stored) throws IOException, CopyFailure {
+    private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, SnapshotNames names, RunnerStore stored)
+            throws IOException, CopyFailure {
         if (lineage.isEmpty()) {
             // a shard that had no slots for a while has a state that is out of date
             stored.write(shardName, LinkState.begun(copy.number(), servers.known(), SlotCopies.text(first.copyNumbers()), ""));
         }
-        SnapshotCheck check = new SnapshotCheck(target, new LeftOut(plan.leaveOut()), services.databases(target), () -> closed || copy.isClosed());
+        SnapshotCheck check = new SnapshotCheck(
+                target, new LeftOut(plan.leaveOut()), names, services.databases(target), () -> closed || copy.isClosed());
         if (!check.run(Objects.requireNonNull(copy.snapshot()))) {
             return null;
         }
@@ -286,8 +288,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     }
 
     private Owners owners(Copy copy) {
-        return new Owners(services.view(), owner -> connections.dial(owner, name(), copy.number()), services.allocator().get(), news,
-                services.threads());
+        return new Owners(services, owner -> connections.dial(owner, name(), copy.number()), news);
     }
 
     /** The owners have everything up to a checkpoint. */

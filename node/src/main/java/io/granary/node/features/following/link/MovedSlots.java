@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * 1. read the slot from the upstream, together with the offset ({@link UpstreamSlots})
  * 2. send the log up to this offset, without the slot
- * 3. when all its keys have arrived ({@link ReceivedSlot}), empty the slot for a copy with a new number, and send its keys
+ * 3. when all its keys have arrived ({@link ReceivedSlot}), clear the slot for a copy with a new number, and send its keys
  * 4. send the log after the offset, with the slot
  * </pre>
  *
@@ -204,7 +204,7 @@ final class MovedSlots {
     /** No checkpoint is made meanwhile, so none has only a part of the slot. */
     private void send(int slot, long copyNumber, UpstreamSlots upstream, Owners owners, Progress progress)
             throws IOException, CopyFailure, UpstreamFailure {
-        try (ReceivedSlot received = new ReceivedSlot(folder)) {
+        try (ReceivedSlot received = new ReceivedSlot(folder, copyNumber)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());
                 if ((module == null || !leftOut.hasType(module)) && !LeftOut.hasKey(MemorySegment.ofArray(value.key()), value.key().length)) {
@@ -212,7 +212,9 @@ final class MovedSlots {
                 }
             }
             received.flush();
-            owners.of(slot).clear(slot, copyNumber);
+            Outlet owner = owners.of(slot);
+            owner.keep(received.hashes());
+            owner.clear(slot, copyNumber);
             progress.take(slot, copyNumber);
             received.send(slot, owners, progress);
         }

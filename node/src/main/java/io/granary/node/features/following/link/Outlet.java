@@ -11,6 +11,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +25,13 @@ final class Outlet implements AutoCloseable {
     private static final int LINE_BYTES_MAX = 4096;
     private static final int NO_DATABASE = -1;
     private static final byte[] TYPE = {'T', 'Y', 'P', 'E'};
+    private static final byte[] KEEP = RequestWriter.beginning(4, "CLUSTER", "FOLLOWED", "KEEP");
     private static final byte[] STEP = RequestWriter.beginning(7, "CLUSTER", "FOLLOWED", "STEP");
 
     private final ByteConnection connection;
     private final ByteBufAllocator allocator;
     private final Signal news;
+    private final boolean knowsKeep;
     private final RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(bytes, 0, bytes.byteSize()));
     private ByteBuf batch;
     private int database = NO_DATABASE;
@@ -42,10 +46,12 @@ final class Outlet implements AutoCloseable {
     /**
      * Takes over a connection that has begun a copy.
      *
+     * @param knowsKeep false for an owner before 0.4.0, which empties each slot
      * @param news is raised when steps are done, or the connection fails
      */
-    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
+    Outlet(ByteConnection connection, boolean knowsKeep, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
         this.connection = connection;
+        this.knowsKeep = knowsKeep;
         this.allocator = allocator;
         this.news = news;
         batch = allocator.directBuffer(BATCH_BYTES);
@@ -79,7 +85,17 @@ final class Outlet implements AutoCloseable {
 
     // ---- steps
 
-    /** Deletes the keys of a slot, unless that was done for this copy before. */
+    /** Lets the next {@link #clear} keep the keys with the remaining hashes of a buffer. */
+    void keep(LongBuffer hashes) throws IOException {
+        if (knowsKeep && hashes.hasRemaining()) {
+            byte[] bytes = new byte[hashes.remaining() * Long.BYTES];
+            ByteBuffer.wrap(bytes).asLongBuffer().put(hashes);
+            write(KEEP);
+            writer.argument(bytes);
+        }
+    }
+
+    /** Deletes the other keys of a slot, unless that was done for this copy before. */
     void clear(int ofKeys, long copyNumber) throws IOException {
         slot = ofKeys;
         write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(ofKeys), Long.toString(copyNumber)));

@@ -45,6 +45,7 @@ final class Owners implements AutoCloseable {
     private static final SlotTags TAGS = new SlotTags();
 
     private final Supplier<ClusterView> view;
+    private final Supplier<Map<NodeId, Boolean>> olderMembers;
     private final Dialling dialling;
     private final ByteBufAllocator allocator;
     private final Signal news;
@@ -53,12 +54,13 @@ final class Owners implements AutoCloseable {
     private final Map<NodeId, Reading> readings = new HashMap<>();
 
     /** @param news is raised when owners answer */
-    Owners(Supplier<ClusterView> view, Dialling dialling, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
-        this.view = view;
+    Owners(LinkServices services, Dialling dialling, Signal news) {
+        view = services.view();
+        olderMembers = services.olderMembers();
         this.dialling = dialling;
-        this.allocator = allocator;
+        allocator = services.allocator().get();
         this.news = news;
-        this.threads = threads;
+        threads = services.threads();
     }
 
     /** The connection to the present owner of a slot. */
@@ -66,7 +68,9 @@ final class Owners implements AutoCloseable {
         NodeView owner = owner(slot);
         Outlet known = outlets.get(owner.id());
         if (known == null) {
-            known = new Outlet(dialling.dial(owner), allocator, news, threads);
+            // an older owner that the bus has not heard yet refuses KEEP, and gets the steps again
+            boolean older = olderMembers.get().getOrDefault(owner.id(), false);
+            known = new Outlet(dialling.dial(owner), !older, allocator, news, threads);
             outlets.put(owner.id(), known);
         }
         known.check();

@@ -1,5 +1,7 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.Marker;
+
 /**
  * A point between two steps of a copy, from which it can continue.
  *
@@ -12,24 +14,21 @@ public record Place(Stage stage, long batches, int database, long offset) {
 
     /** The parts of a copy. */
     enum Stage {
-        /** The slots are emptied. */
+        /** The slots lose the keys that the snapshot lacks. */
         CLEAR,
         SNAPSHOT,
         /** The replication log after the snapshot. */
         LOG
     }
 
-    /** The position of a step at an offset of the log: after all steps of the snapshot. */
-    private static final long FIRST_OF_LOG = 1L << 62;
-
     /** The position of the step with the unit that ends at an offset of the log. */
     public static long position(long offset) {
-        return FIRST_OF_LOG + offset;
+        return Marker.FIRST_OF_LOG + offset;
     }
 
     /** The offset at which the unit of a step ends; 0 for a step of a snapshot. */
     static long offsetOf(long position) {
-        return Math.max(0, position - FIRST_OF_LOG);
+        return Math.max(0, position - Marker.FIRST_OF_LOG);
     }
 
     /** The beginning of a copy. */

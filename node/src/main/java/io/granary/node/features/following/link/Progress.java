@@ -76,7 +76,7 @@ final class Progress {
         return slots;
     }
 
-    /** The slot was emptied for a copy of its own. */
+    /** The slot was cleared for a copy of its own. */
     void take(int slot, long copyNumber) {
         copyNumbers[slot] = copyNumber;
         slots = null;
@@ -120,7 +120,7 @@ final class Progress {
         return previous[slot];
     }
 
-    /** Whether a slot may have keys: it has none if it was emptied for this copy and had no step since. */
+    /** Whether a slot may have keys: it has none if it was cleared for this copy and had no step since. */
     boolean mayHaveKeys(int slot) {
         return previous[slot] != 0 || !fromBeginning;
     }

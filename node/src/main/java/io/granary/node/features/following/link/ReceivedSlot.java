@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.KeptNames;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.packed.NativeBytes;
@@ -8,9 +9,11 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * The file with the keys of a slot that has moved at the upstream. The owner keeps its keys until all new ones are here. Each entry is the
@@ -29,9 +32,13 @@ final class ReceivedSlot implements AutoCloseable {
     /** What is not written yet. */
     private final NativeBytes pending = new NativeBytes();
 
+    private final long copyNumber;
+    /** A slot that is copied alone has few keys. */
+    private final LongStream.Builder hashes = LongStream.builder();
     private long requests;
 
-    ReceivedSlot(Folder folder) throws IOException {
+    ReceivedSlot(Folder folder, long copyNumber) throws IOException {
+        this.copyNumber = copyNumber;
         disk = folder.disk();
         file = folder.file(NAME);
         channel = disk.create(file);
@@ -39,6 +46,7 @@ final class ReceivedSlot implements AutoCloseable {
 
     void add(UpstreamSlots.Value value) throws IOException {
         MemorySegment key = MemorySegment.ofArray(value.key());
+        hashes.add(KeptNames.hash(copyNumber, value.database(), key, 0, key.byteSize()));
         add(value.database(), out -> Requests.restore(out, key, value.payload(), value.expiryMs()));
         if (value.blessed()) {
             add(value.database(), out -> Requests.bless(out, key));
@@ -67,6 +75,11 @@ final class ReceivedSlot implements AutoCloseable {
             at += channel.write(piece(pending.segment(), at, pending.length()));
         }
         pending.clear();
+    }
+
+    /** The hashes of all keys, for the {@link KeptNames} of the owner. Called once, after the last key. */
+    LongBuffer hashes() {
+        return LongBuffer.wrap(hashes.build().toArray());
     }
 
     /** Sends all keys to the owner of the slot. */

@@ -13,13 +13,17 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a snapshot while it arrives. No slot is emptied before it is sure that the snapshot is complete, and that the owners can take it. */
+/**
+ * Reads a snapshot while it arrives, and notes the names of its keys. No slot changes before it is sure that the snapshot is complete, and
+ * that the owners can take it.
+ */
 final class SnapshotCheck implements RdbVisitor {
 
     private static final int SLOTS_CHARS_MAX = 100_000;
 
     private final Target target;
     private final LeftOut leftOut;
+    private final SnapshotNames names;
     private final int databases;
     private final BooleanSupplier closed;
 
@@ -28,11 +32,12 @@ final class SnapshotCheck implements RdbVisitor {
     private SlotSet slots;
 
     /** @param databases how many the target has */
-    SnapshotCheck(Target target, LeftOut leftOut, int databases, BooleanSupplier closed) {
+    SnapshotCheck(Target target, LeftOut leftOut, SnapshotNames names, int databases, BooleanSupplier closed) {
         this.target = target;
         // the active site names its slots unless it has none. Other servers may not name them
         slots = target.isStandby() ? SlotSet.EMPTY : SlotSet.ALL;
         this.leftOut = leftOut;
+        this.names = names;
         this.databases = databases;
         this.closed = closed;
     }
@@ -77,14 +82,21 @@ final class SnapshotCheck implements RdbVisitor {
 
     @Override
     public void value(RdbEntry entry) throws IOException {
-        if (target.hasStandalone(entry.database())) {
+        requireDatabase(entry.database());
+        if (!LeftOut.hasKey(entry.key().segment(), entry.key().length())) {
+            names.add(target.slotOf(entry.database(), entry.key()), entry.database(), entry.key());
+        }
+    }
+
+    private void requireDatabase(int database) throws IOException {
+        if (target.hasStandalone(database)) {
             return;
         }
-        if (StandaloneDatabases.isInFile(entry.database())) {
+        if (StandaloneDatabases.isInFile(database)) {
             throw new IOException("the source has keys " + LogSteps.IN_STANDALONE_SERVER);
         }
-        if (entry.database() >= databases) {
-            throw new IOException("the source has keys " + inMissingDatabase(entry.database()));
+        if (database >= databases) {
+            throw new IOException("the source has keys " + inMissingDatabase(database));
         }
     }
 
