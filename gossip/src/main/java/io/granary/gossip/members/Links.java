@@ -228,6 +228,11 @@ public final class Links {
         link.node = node;
         strangers.remove(link);
         state.changedSoon();
+        Link own = node.openLink();
+        if (own != null && node.pingSentMs == 0 && link.createdMs - own.createdMs > STEADY_MS) {
+            // The peer may have lost its power. Then its host resets the own link only when data arrives, which is lost.
+            messages.ping(own);
+        }
         return true;
     }
 
