@@ -47,7 +47,7 @@ class OrdinaryLoadsTest extends TwoSites {
         assertThat(us.contents()).isEqualTo(eu.contents());
         assertThat(us.ask("PROBLEMS")).doesNotContain("memory-full");
         // the new site evicts keys to make room for its markers
-        granary("take-over", us.address(), "--yes", "--ignore-maxmemory");
+        granary("take-over", us.address(), "--yes");
         assertThat(us.ask("SET", "page:new", PAGE)).isEqualTo("OK");
         awaitEqualKeys();
     }
