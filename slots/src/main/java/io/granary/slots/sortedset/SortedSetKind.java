@@ -112,13 +112,20 @@ public final class SortedSetKind implements ValueKind {
         PackedElement member = new PackedElement();
         // Each new member of a packed set costs a walk over all others.
         boolean grows = Listpack.bytes(bytes, listpack) > PackedValue.BYTES_MAX;
-        for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
-            member.read(bytes, at);
-            set.put(member, score(bytes, at), PackedScore.expiryMs(bytes, Listpack.next(bytes, at)), limits);
+        boolean mayDescend = true;
+        long at = Listpack.first(listpack);
+        while (!Listpack.isEnd(bytes, at)) {
+            if (mayDescend && set.isLarge() && set.encoding() == Encoding.SKIPLIST) {
+                mayDescend = false;
+                at = set.addDescending(bytes, at);
+                continue;
+            }
+            set.put(member.read(bytes, at), score(bytes, at), PackedScore.expiryMs(bytes, Listpack.next(bytes, at)), limits);
             if (grows && !set.isLarge() && set.encoding() == Encoding.SKIPLIST) {
                 grows = false;
                 set.grow();
             }
+            at = Listpack.skip(bytes, at, STEP);
         }
         return set.record();
     }

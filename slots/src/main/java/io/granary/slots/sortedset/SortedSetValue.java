@@ -132,6 +132,11 @@ public final class SortedSetValue extends ScoredMembers {
         growIfTooLarge();
     }
 
+    /** See {@link ScoreTree#addDescending}. The set must be large, and its encoding "skiplist". */
+    long addDescending(MemorySegment bytes, long first) {
+        return isEmpty() ? first : membersToChange().addDescending(bytes, first);
+    }
+
     /** The place for a new member. Members are often added in ascending order, so this method tries the end first. */
     private long placeOf(PackedValue members, double itsScore, MemorySegment member, long offset, int length) {
         long end = members.endPlace();

@@ -17,7 +17,7 @@ import io.granary.slots.memory.NativeMemory;
  */
 abstract class CountedScores extends BlockTree {
     /** A full leaf fits into a cell of 1 KB. */
-    private static final int LEAF_ENTRIES_MAX = 78;
+    static final int LEAF_ENTRIES_MAX = 78;
 
     private static final int DIFFERENT = Node.KEY + Double.BYTES;
     private static final int LOWEST = DIFFERENT + Integer.BYTES;

@@ -188,12 +188,37 @@ abstract class ScoreOrder extends CountedScores {
     /** Adds an entry for the cell of a member. */
     final void insert(long cell, double score) {
         seekMember(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
-        if (used(memory, leaf) + ScoreEntry.BYTES > leafBytesMax) {
+        if (isFull()) {
             split();
         }
         ScoreEntry.write(memory, splice(entryAt(index), 0, ScoreEntry.BYTES), score, cell);
         addElements(1);
         scoresChanged(different(index, 1));
+    }
+
+    private boolean isFull() {
+        return leafCount() == LEAF_ENTRIES_MAX;
+    }
+
+    /** Finds the first entry. Returns how many entries {@link #insertFirst} can add before it. */
+    final int seekFirst() {
+        index = (int) seek(0);
+        // a full leaf is split, and keeps one entry
+        return LEAF_ENTRIES_MAX - (isFull() ? 1 : leafCount());
+    }
+
+    /** Adds entries before the one that {@link #seekFirst} has found. The cells of their members are in descending order. */
+    final void insertFirst(CellList cells) {
+        if (isFull()) {
+            split();
+        }
+        int count = cells.size();
+        splice(entryAt(0), 0, count * ScoreEntry.BYTES);
+        for (int i = 0; i < count; i++) {
+            ScoreEntry.write(memory, entryAt(count - 1 - i), MemberCell.score(memory, cells.get(i)), cells.get(i));
+        }
+        addElements(count);
+        scoresChanged(different(0, count));
     }
 
     /** The number of different scores in a run of entries that no other entry of the leaf has. */

@@ -3,6 +3,9 @@ package io.granary.slots.tree;
 import io.granary.slots.memory.Evacuation;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.PackedElement;
+import io.granary.slots.packed.PackedScore;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
 
@@ -189,31 +192,92 @@ public final class ScoreTree extends ScoreOrder {
     }
 
     private void add(double score, MemorySegment member, long offset, int length, long hashed) {
-        long cell = allocate(MemberCell.bytes(length, FieldEntry.NO_EXPIRY));
-        MemberCell.write(memory, cell, score, member, offset, length, FieldEntry.NO_EXPIRY);
-        boolean known = false;
+        long cell = addByName(score, member, offset, length, hashed);
         try {
-            members.add(cell, hashed);
-            known = true;
             insert(cell, score);
         } catch (MemoryExhaustedException e) {
-            if (known) {
-                members.remove();
-            }
+            releaseFound(cell);
+            throw e;
+        }
+    }
+
+    /** Makes the cell of a member that the last search has not found, and adds it only to the tree below. */
+    private long addByName(double score, MemorySegment member, long offset, int length, long hashed) {
+        long cell = allocate(MemberCell.bytes(length, FieldEntry.NO_EXPIRY));
+        MemberCell.write(memory, cell, score, member, offset, length, FieldEntry.NO_EXPIRY);
+        try {
+            members.add(cell, hashed);
+        } catch (MemoryExhaustedException e) {
             release(cell);
             throw e;
         }
+        return cell;
+    }
+
+    /**
+     * Adds members of a listpack with their scores, a leaf at a time, as long as each one is new, does not expire, and belongs before all
+     * others. Files and payloads have this order. The set must not be empty.
+     *
+     * @param first the element of the first member to add
+     * @return the element of the first member that was not added, or the end of the listpack
+     */
+    public long addDescending(MemorySegment bytes, long first) {
+        PackedElement member = new PackedElement();
+        CellList cells = new CellList();
+        long at = first;
+        int room;
+        do {
+            room = seekFirst();
+            long lowest = ScoreEntry.cell(memory, entryAt(0));
+            cells.shortenTo(0);
+            try {
+                while (cells.size() < room && !Listpack.isEnd(bytes, at) && (lowest = addBefore(lowest, bytes, at, member)) != 0) {
+                    cells.add(lowest);
+                    at = Listpack.skip(bytes, at, 2);
+                }
+                if (cells.size() > 0) {
+                    insertFirst(cells);
+                }
+            } catch (MemoryExhaustedException e) {
+                for (int i = 0; i < cells.size(); i++) {
+                    findByName(cells.get(i));
+                    releaseFound(cells.get(i));
+                }
+                throw e;
+            }
+        } while (cells.size() == room);
+        return at;
+    }
+
+    /** As {@link #addByName}, for a packed member that is new, does not expire, and belongs before the member in a cell. Otherwise 0. */
+    private long addBefore(long cell, MemorySegment bytes, long element, PackedElement member) {
+        long packedScore = Listpack.next(bytes, element);
+        double score = PackedScore.read(bytes, packedScore);
+        MemorySegment name = member.read(bytes, element).bytes();
+        boolean before = score < MemberCell.score(memory, cell)
+                || score == MemberCell.score(memory, cell) && MemberCell.compare(memory, cell, name, member.offset(), member.length()) > 0;
+        if (!before || PackedScore.expires(bytes, packedScore)) {
+            return 0;
+        }
+        long hashed = hash.of(name, member.offset(), member.length());
+        boolean isNew = members.find(name, member.offset(), member.length(), hashed) == 0;
+        return isNew ? addByName(score, name, member.offset(), member.length(), hashed) : 0;
+    }
+
+    /** Searches the tree below for the member in a cell. Returns its hash. */
+    private long findByName(long cell) {
+        int length = MemberCell.length(memory, cell);
+        long offset = MemberCell.offset(memory, cell);
+        long hashed = hash.of(memory, offset, length);
+        members.find(memory, offset, length, hashed);
+        return hashed;
     }
 
     @Override
     void leafWasCopied() {
         for (int i = 0; i < leafCount(); i++) {
             long cell = ScoreEntry.cell(memory, entryAt(i));
-            int length = MemberCell.length(memory, cell);
-            long offset = MemberCell.offset(memory, cell);
-            long hashed = hash.of(memory, offset, length);
-            members.find(memory, offset, length, hashed);
-            members.add(cell, hashed);
+            members.add(cell, findByName(cell));
             if (MemberCell.expiryMs(memory, cell) != FieldEntry.NO_EXPIRY) {
                 expiries().add(cell);
             }
@@ -250,9 +314,7 @@ public final class ScoreTree extends ScoreOrder {
         own();
         for (int i = index; i < index + count; i++) {
             long cell = ScoreEntry.cell(memory, entryAt(i));
-            int length = MemberCell.length(memory, cell);
-            long offset = MemberCell.offset(memory, cell);
-            members.find(memory, offset, length, hash.of(memory, offset, length));
+            findByName(cell);
             releaseFound(cell);
         }
         removeEntries(count);
@@ -276,10 +338,8 @@ public final class ScoreTree extends ScoreOrder {
 
     /** Moves the cell of a member for an evacuation, and returns its address. The caller corrects the reference in the leaf of scores. */
     long moveMember(long cell, Evacuation evacuation) {
-        int length = MemberCell.length(memory, cell);
-        long offset = MemberCell.offset(memory, cell);
         // Both searches read the old cell, so they come first.
-        members.find(memory, offset, length, hash.of(memory, offset, length));
+        findByName(cell);
         long expiring = MemberCell.expiryMs(memory, cell) == FieldEntry.NO_EXPIRY ? 0 : expiries().entryOf(cell);
         long moved = evacuation.move(cell);
         members.replace(moved);

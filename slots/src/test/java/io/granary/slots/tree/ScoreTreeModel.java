@@ -2,6 +2,10 @@ package io.granary.slots.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.packed.PackedScore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,6 +43,8 @@ final class ScoreTreeModel extends TreeModel {
 
     private long nowMs = 1_700_000_000_000L;
     private int expired;
+    private int lastAddedTogether = 999_999;
+    private int addedTogetherMax;
 
     /** @param scores how many different ones there are */
     ScoreTreeModel(TestSlot slot, Random random, FieldHash hash, int names, int scores) {
@@ -54,7 +60,9 @@ final class ScoreTreeModel extends TreeModel {
         tree.open(slot, head);
         int dice = random.nextInt(100);
         String name = name(names);
-        if (dice < (growing ? 60 : 20)) {
+        if (dice == 0 && growing && !byName.isEmpty()) {
+            addDescending();
+        } else if (dice < (growing ? 60 : 20)) {
             put(name, scoreFor(name));
         } else if (dice < 80) {
             assertThat(tree.remove(bytes(name), 0, name.length())).isEqualTo(byName.containsKey(name));
@@ -86,6 +94,51 @@ final class ScoreTreeModel extends TreeModel {
         boolean isNew = !byName.containsKey(name);
         assertThat(tree.put(score, bytes(name), 0, name.length())).isEqualTo(isNew);
         replace(new Member(name, score, isNew ? FieldEntry.NO_EXPIRY : byName.get(name).expiryMs));
+    }
+
+    /** The tree takes the members up to the first one that it has already, that expires, or that is out of order. */
+    private void addDescending() {
+        List<Member> members = descending();
+        int expected = 0;
+        for (Member lowest = byScore.first(); expected < members.size(); lowest = members.get(expected++)) {
+            Member next = members.get(expected);
+            if (byName.containsKey(next.name) || next.expiryMs != FieldEntry.NO_EXPIRY || ORDER.compare(next, lowest) >= 0) {
+                break;
+            }
+        }
+        try (NativeBytes packed = new NativeBytes()) {
+            ListpackBuilder builder = new ListpackBuilder(packed);
+            PackedScore score = new PackedScore();
+            for (Member member : members) {
+                builder.add(bytes(member.name), 0, member.name.length());
+                score.add(member.score, member.expiryMs, builder);
+            }
+            builder.end();
+            assertThat(tree.addDescending(packed.segment(), Listpack.first(0)))
+                    .isEqualTo(Listpack.skip(packed.segment(), Listpack.first(0), 2 * expected));
+            addedTogetherMax = Math.max(addedTogetherMax, expected);
+        } finally {
+            // without memory, the tree has only the first ones
+            members.stream().limit(tree.size() - byName.size()).forEach(this::replace);
+            members.forEach(member -> find(member.name));
+        }
+    }
+
+    /** Members of which most are new, and belong before all others. Their names come before those of other operations. */
+    private List<Member> descending() {
+        List<Member> members = new ArrayList<>();
+        double score = byScore.first().score;
+        for (int i = random.nextInt(170); i > 0; i--) {
+            score -= scores == 1 ? 0 : random.nextInt(2);
+            String name = "#" + --lastAddedTogether;
+            members.add(switch (random.nextInt(600)) {
+                case 0 -> new Member(byScore.last().name, score - 1);
+                case 1 -> new Member(name, score, nowMs);
+                case 2 -> new Member(name, score + 2);
+                default -> new Member(name, score);
+            });
+        }
+        return members;
     }
 
     private void replace(Member member) {
@@ -234,6 +287,7 @@ final class ScoreTreeModel extends TreeModel {
     void end() {
         assertThat(scans).isPositive();
         assertThat(expired).isPositive();
+        assertThat(addedTogetherMax).isGreaterThan(CountedScores.LEAF_ENTRIES_MAX);
     }
 
     @Override
