@@ -7,7 +7,7 @@ import java.util.Arrays;
 /** A growing list of cells, or of the addresses of references to cells. */
 final class CellList {
 
-    private long[] cells = new long[256];
+    private long[] cells = new long[16];
     private int size;
 
     void add(long cell) {
