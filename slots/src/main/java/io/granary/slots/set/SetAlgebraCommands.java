@@ -156,7 +156,7 @@ public final class SetAlgebraCommands {
 
     private static boolean inAll(SetValue[] sets, PackedElement member) {
         for (int i = 1; i < sets.length; i++) {
-            if (!sets[i].contains(member)) {
+            if (!sets[i].containsNext(member)) {
                 return false;
             }
         }
@@ -277,7 +277,7 @@ public final class SetAlgebraCommands {
 
     private static boolean inNoOther(SetValue[] sets, PackedElement member) {
         for (int i = 1; i < sets.length; i++) {
-            if (sets[i] != null && sets[i].contains(member)) {
+            if (sets[i] != null && sets[i].containsNext(member)) {
                 return false;
             }
         }

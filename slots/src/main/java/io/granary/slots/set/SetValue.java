@@ -36,6 +36,8 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
     private final long visibleFromMs;
 
     private long expiryMs = NO_EXPIRY;
+    /** The tree for {@link #containsNext}, from its first call on. */
+    private @Nullable FieldTree searched;
 
     /** @param hash the keyed hash of the key */
     public SetValue(SlotStore store, long record, long hash) {
@@ -203,6 +205,19 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     public boolean contains(PackedElement member) {
         return contains(member.bytes(), member.offset(), member.length());
+    }
+
+    /** As {@link #contains}, for one member of another set after the other. This set must not change from the first call to the last. */
+    boolean containsNext(PackedElement member) {
+        if (!isLarge()) {
+            return contains(member);
+        }
+        if (searched == null) {
+            searched = open(newTree());
+        }
+        boolean present = searched.findNext(member.bytes(), member.offset(), member.length());
+        expiryMs = present ? searched.entry().expiryMs() : NO_EXPIRY;
+        return present && isVisible(expiryMs);
     }
 
     /** The member at an index below {@link #size}. Afterwards, {@link #expiryMs} returns its expiry. */

@@ -53,6 +53,18 @@ public final class FieldTree extends ExpiringTree {
         return find(field, offset, length, hash.of(field, offset, length));
     }
 
+    /**
+     * As {@link #find}, but stays in the leaf of the last search if the field belongs there. This is nearly always so for the entries of
+     * another tree, in their order. This tree must be used for nothing else, and the value must not change meanwhile.
+     */
+    public boolean findNext(MemorySegment field, long offset, int length) {
+        long hashed = hash.of(field, offset, length);
+        if (position(hashed) < lower || position(hashed) >= upper) {
+            descend(position(hashed));
+        }
+        return search(field, offset, length, hashed);
+    }
+
     private boolean find(MemorySegment field, long offset, int length, long hashed) {
         descend(position(hashed));
         return search(field, offset, length, hashed);

@@ -30,7 +30,7 @@ abstract class HashedTree extends BlockTree {
     long upper;
 
     /** The entries of a leaf that is being split. The upper bits of each number are the position, the lower bits the size. */
-    private long[] entries = new long[FieldLayout.LEAF_BYTES_MAX / 2];
+    private long[] entries = new long[16];
 
     HashedTree(NativeMemory memory, TreeKind kind, FieldHash hash, int form, int leafBytesMax) {
         super(memory, kind, leafBytesMax, FieldLayout.LEAF_SLACK_BYTES);
@@ -55,6 +55,10 @@ abstract class HashedTree extends BlockTree {
             int children = Node.children(m, cell);
             // Positions are spread evenly. So the child has about the index that the position implies.
             int index = (int) ((position - from) * children / (to - from));
+            // A tree that is filled in the order of another one is an exception: its last child has nearly all positions.
+            if (to == END && key(m, entry(cell, children - 1)) <= position) {
+                index = children - 1;
+            }
             long at = entry(cell, index);
             while (index > 0 && key(m, at) > position) {
                 index--;

@@ -98,6 +98,16 @@ class ExpiringSetTest {
         model.put(target, united);
     }
 
+    /** As in a union, each member has the earliest of its expiries. */
+    private void intersect() {
+        Map<String, Long> common = new HashMap<>(model.get("a"));
+        common.keySet().retainAll(model.get("b").keySet());
+        common.replaceAll((member, expiryMs) -> Math.min(expiryMs, model.get("b").get(member)));
+        assertThat(texts("SINTER a b")).containsExactlyInAnyOrderElementsOf(common.keySet());
+        assertThat(server.ask("SINTERSTORE common a b").text()).isEqualTo("" + common.size());
+        model.put("common", common);
+    }
+
     private void compare(String key) {
         Map<String, Long> expected = model.get(key);
         assertThat(texts("SMEMBERS " + key)).containsExactlyInAnyOrderElementsOf(expected.keySet());
@@ -135,6 +145,8 @@ class ExpiringSetTest {
                 if (i % 10 == 0) {
                     compare("a");
                     compare("b");
+                    intersect();
+                    compare("common");
                 }
             }
         }
