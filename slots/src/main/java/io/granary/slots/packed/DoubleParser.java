@@ -49,11 +49,27 @@ public final class DoubleParser {
                 return parseAny(bytes, offset, length);
             }
         }
-        if (count == 0 || count > EXACT_DIGITS_MAX || digits > EXACT_INTEGER_MAX) {
-            return parseAny(bytes, offset, length);
+        double magnitude = count == 0 || count > EXACT_DIGITS_MAX ? Double.NaN : divide(digits, POWERS_OF_TEN[Math.max(0, behindPoint)]);
+        return Double.isNaN(magnitude) ? parseAny(bytes, offset, length) : negative ? -magnitude : magnitude;
+    }
+
+    /**
+     * The nearest double to a quotient. The text of most doubles has more digits than a double holds exactly. The quotient of such digits
+     * may be wrong in its last bits, and the remainder corrects them. Returns NaN for a tie, beside a power of two, and from 2^53 on.
+     */
+    private static double divide(long digits, double powerOfTen) {
+        double quotient = digits / powerOfTen;
+        if (digits <= EXACT_INTEGER_MAX) {
+            return quotient;
         }
-        double magnitude = digits / POWERS_OF_TEN[Math.max(0, behindPoint)];
-        return negative ? -magnitude : magnitude;
+        long divisor = (long) powerOfTen;
+        int shift = Double.PRECISION - 1 - Math.getExponent(quotient);
+        long bits = (long) Math.scalb(quotient, shift);
+        // Both terms overflow, but their difference is below twice the divisor, and so it is exact.
+        long remainder = (digits << shift) - bits * divisor + divisor / 2;
+        bits += Math.floorDiv(remainder, divisor);
+        boolean certain = shift >= 0 && remainder % divisor != 0 && bits > EXACT_INTEGER_MAX / 2 && bits <= EXACT_INTEGER_MAX;
+        return certain ? Math.scalb((double) bits, -shift) : Double.NaN;
     }
 
     private static double parseAny(MemorySegment bytes, long offset, int length) {

@@ -3,6 +3,9 @@ package io.granary.slots.packed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.memory.Layouts;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -43,6 +46,21 @@ class DoubleParserTest {
     void onlyBoundsMayHaveSpaceInFrontOrExceedADouble(String text, double value) {
         assertThat(parse(text)).isEqualTo(value);
         assertThat(parseStrictly(text)).isNaN();
+    }
+
+    /** Rounding is hardest in the middle between two doubles, and at powers of two, where their distance changes. */
+    @Test
+    void decimalsBesideTheMiddleBetweenTwoDoublesAreRoundedToTheNearerOne() {
+        long seed = 4;
+        Random random = new Random(seed);
+        for (int i = 0; i < 50_000; i++) {
+            double power = Math.scalb(1.0, random.nextInt(-8, 60));
+            double value = random.nextBoolean() ? power * random.nextDouble(1, 2) : power + random.nextInt(-4, 4) * Math.ulp(power) / 2;
+            BigDecimal middle = new BigDecimal(value).add(new BigDecimal(Math.ulp(value) / 2));
+            RoundingMode side = random.nextBoolean() ? RoundingMode.UP : RoundingMode.DOWN;
+            String text = middle.round(new MathContext(random.nextInt(16, 19), side)).toPlainString().replaceFirst("^0", "");
+            assertThat(parse(text)).as("%s, seed %d", text, seed).isEqualTo(Double.parseDouble(text));
+        }
     }
 
     @Test
