@@ -12,6 +12,10 @@ final class ArcSine {
     /** The last power in the Taylor series of the sine that affects the result for angles up to pi / 2. */
     private static final int LAST_TERM = 33;
 
+    /** The same for angles below {@link #SMALL_ANGLE}, which stands for 200 km on the globe. */
+    private static final int LAST_TERM_OF_SMALL = 13;
+    private static final double SMALL_ANGLE = 0x1p-6;
+
     private ArcSine() {}
 
     static double of(double sine) {
@@ -27,7 +31,7 @@ final class ArcSine {
         // The sine is angle * (1 - square / (2 * 3) * (1 - square / (4 * 5) * (...))).
         double high = 1;
         double low = 0;
-        for (int term = LAST_TERM; term > 1; term -= 2) {
+        for (int term = angle < SMALL_ANGLE ? LAST_TERM_OF_SMALL : LAST_TERM; term > 1; term -= 2) {
             double product = high * square;
             double productLow = Math.fma(high, square, -product) + high * squareLow + low * square;
             double divisor = (term - 1) * term;

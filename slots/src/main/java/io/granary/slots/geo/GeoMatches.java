@@ -43,9 +43,9 @@ final class GeoMatches implements AutoCloseable {
         }
     }
 
-    /** Puts the nearest or the farthest matches first. */
-    void sort(boolean farthestFirst) {
-        NativeSort.sort(places, count(), farthestFirst
+    /** Puts the nearest or the farthest matches first. Only so many of them may be read afterwards. */
+    void sort(boolean farthestFirst, long wanted) {
+        NativeSort.sortFirst(places, count(), wanted, farthestFirst
                 ? (one, other) -> Double.compare(metersAt(other), metersAt(one))
                 : (one, other) -> Double.compare(metersAt(one), metersAt(other)));
     }

@@ -102,10 +102,10 @@ public final class GeoSearchCommands {
                 find(query, query.source, matches);
             }
             matches.end();
-            if (query.ascending || query.descending) {
-                matches.sort(query.descending);
-            }
             long count = query.count == 0 ? matches.count() : Math.min(query.count, matches.count());
+            if (query.ascending || query.descending) {
+                matches.sort(query.descending, count);
+            }
             if (query.storeArg > 0) {
                 store(call, query, matches, count, form.isSearch() ? "geosearchstore" : "georadiusstore");
             } else {

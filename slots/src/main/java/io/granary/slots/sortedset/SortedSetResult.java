@@ -30,6 +30,7 @@ public final class SortedSetResult implements AutoCloseable {
     private final SlotStore workbench;
     private SortedSetValue set;
     private int longest;
+    private boolean signedZero;
 
     /** The least size that the members would have if they were packed. */
     private long packedBytes;
@@ -57,6 +58,7 @@ public final class SortedSetResult implements AutoCloseable {
 
     private void put(boolean present, PackedElement member, double score, long expiryMs) {
         longest = Math.max(longest, member.length());
+        signedZero |= Double.compare(score, -0.0) == 0;
         packedBytes += present ? 0 : 4 + (member.isInteger() ? 0 : member.length());
         set.put(present, member, score, expiryMs, CollectionLimits.NONE);
         if (!set.isLarge() && set.size() == PACKED_MEMBERS_MAX + 1) {
@@ -148,7 +150,7 @@ public final class SortedSetResult implements AutoCloseable {
         if (size > 0) {
             CollectionLimits limits = call.settings().limits();
             if (size <= limits.sortedSetEntries() && longest <= limits.sortedSetValueBytes()) {
-                set.callListpack();
+                set.callListpack(signedZero);
             }
         }
         call.storeResult(keyArg, previous, set.record(), size, event);

@@ -96,10 +96,14 @@ public final class SortedSetValue extends ScoredMembers {
         }
     }
 
-    /** Changes the name of the encoding from "skiplist" to "listpack" at the end of an operation. In a listpack, zeros have no sign. */
-    void callListpack() {
+    /**
+     * Changes the name of the encoding from "skiplist" to "listpack" at the end of an operation. In a listpack, zeros have no sign.
+     *
+     * @param signedZero false if no score is -0. Then no score has to be parsed
+     */
+    void callListpack(boolean signedZero) {
         store.encoding(record, Encoding.LISTPACK.scored(expires()).code);
-        if (isLarge()) {
+        if (isLarge() || !signedZero) {
             return;
         }
         PackedValue members = new PackedValue(store, record, hash);
