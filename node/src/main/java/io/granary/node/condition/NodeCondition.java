@@ -421,7 +421,7 @@ public final class NodeCondition {
      * Whether this node deletes expired keys. A replica does not, and no node does while writes are paused. A node that loads
      * its file does not either: first it has to continue the history of the file, from which replicas learn of the deletion.
      * The answer stays valid while the caller holds the lock of a slot. The reason is that the role changes only while all
-     * locks are held, and a pause for a failover reads the log only after it has held each lock once.
+     * locks are held, and a pause for a failover reads the log only after it has passed each lock once.
      */
     public boolean removesExpired() {
         return writesRemoveExpired() && !importing;

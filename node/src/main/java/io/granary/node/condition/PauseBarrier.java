@@ -2,7 +2,6 @@ package io.granary.node.condition;
 
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.StripeLock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * Waits until the last write that began before a pause has ended.
  *
  * <p>A command with keys checks for a pause again when it holds the lock of its slot. So this class sets the pause first and
- * then takes each lock once: after that, no earlier write is running. Commands that take locks in their body (EXEC, FLUSHALL)
+ * then passes each lock once: after that, no earlier write is running. Commands that take locks in their body (EXEC, FLUSHALL)
  * use a {@link Gate} instead, one for each event loop. They enter the gate before they check for a pause, and the pause is set
  * before this class checks the gates. So either the command sees the pause, or this class sees the command.
  */
@@ -56,7 +55,7 @@ public final class PauseBarrier {
      */
     public void await() {
         for (int i = 0; i < keyspace.stripes(); i++) {
-            pass(keyspace.stripe(i));
+            keyspace.stripe(i).pass();
         }
         awaitGates();
     }
@@ -67,7 +66,7 @@ public final class PauseBarrier {
             await();
             return;
         }
-        slots.forEach(slot -> pass(keyspace.lock(slot)));
+        slots.forEach(slot -> keyspace.lock(slot).pass());
         awaitGates();
     }
 
@@ -101,11 +100,6 @@ public final class PauseBarrier {
             LockSupport.parkNanos(POLL_NANOS);
         }
         return !transferring();
-    }
-
-    private static void pass(StripeLock stripe) {
-        stripe.lock();
-        stripe.unlock();
     }
 
     private void awaitGates() {

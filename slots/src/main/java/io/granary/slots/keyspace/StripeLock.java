@@ -205,6 +205,19 @@ public final class StripeLock {
         runTasks();
     }
 
+    /**
+     * Waits until the present owner has released the lock. This is as good as taking and releasing it, for a thread that has written a
+     * volatile field before: the next owner sees the new value, and this thread sees what all earlier owners have done.
+     *
+     * @throws HeldLongException if a script holds the lock for long and this thread must not wait
+     */
+    public void pass() {
+        if ((long) OWNER.getVolatile(this) != 0) {
+            lock();
+            unlock();
+        }
+    }
+
     /** Whether a script holds the lock for long. */
     public boolean isHeldLong() {
         return HOLD.getAcquire(this) != null;
