@@ -23,6 +23,7 @@ import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * CLUSTER FLUSHSLOT: deletes the keys of one slot. Replicas, the append-only file and the target of a slot move get the
@@ -92,23 +93,29 @@ final class FlushSlotCommand {
 
         /** Returns whether there may be more keys. */
         boolean step(SlotCall call) {
-            Keyspace keyspace = call.keyspace();
-            for (SlotStore store : keyspace.stores(slot)) {
-                if (store.database() < database || store.size() == 0 || !keyspace.numbers().areDistributed(store.database())) {
-                    continue;
-                }
-                cursor = store.database() == database ? cursor : 0;
-                database = store.database();
-                if (call.recording() || keyspace.events().wanted()) {
-                    deleteSome(call, store);
-                } else {
-                    // frees the memory later
-                    call.changedMany(store.clear());
-                }
-                database += cursor == 0 ? 1 : 0;
-                return true;
+            SlotStore store = next(call.keyspace());
+            if (store == null) {
+                return false;
             }
-            return false;
+            cursor = store.database() == database ? cursor : 0;
+            database = store.database();
+            if (call.recording() || call.keyspace().events().wanted()) {
+                deleteSome(call, store);
+            } else {
+                // frees the memory later
+                call.changedMany(store.clear());
+            }
+            database += cursor == 0 ? 1 : 0;
+            return next(call.keyspace()) != null;
+        }
+
+        private @Nullable SlotStore next(Keyspace keyspace) {
+            for (SlotStore store : keyspace.stores(slot)) {
+                if (store.database() >= database && store.size() > 0 && keyspace.numbers().areDistributed(store.database())) {
+                    return store;
+                }
+            }
+            return null;
         }
 
         private void deleteSome(SlotCall call, SlotStore store) {
