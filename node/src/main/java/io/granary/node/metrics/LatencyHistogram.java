@@ -71,10 +71,10 @@ public final class LatencyHistogram {
         counts = extended;
     }
 
-    /** Adds the counts of another histogram, or subtracts them if {@code sign} is -1. */
-    void add(LatencyHistogram other, int sign) {
+    /** Adds the counts of another histogram. */
+    void add(LatencyHistogram other) {
         long[] part = other.counts;
-        if (counts.length == 0 && sign == 1) {
+        if (counts.length == 0) {
             counts = part.clone();
             return;
         }
@@ -82,7 +82,7 @@ public final class LatencyHistogram {
             extendTo(part.length - 1);
         }
         for (int i = 0; i < part.length; i++) {
-            counts[i] += sign * part[i];
+            counts[i] += part[i];
         }
     }
 

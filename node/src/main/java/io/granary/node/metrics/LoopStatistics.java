@@ -1,6 +1,7 @@
 package io.granary.node.metrics;
 
 import java.lang.invoke.VarHandle;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -155,19 +156,12 @@ public final class LoopStatistics {
         return errors;
     }
 
-    /** Adds the counters of another event loop, but not its maxima. */
+    /** Adds the counters of another event loop, but neither its maxima nor its histograms. */
     void add(LoopStatistics other) {
         add(calls, other.calls);
         add(nanos, other.nanos);
         add(rejected, other.rejected);
         add(failed, other.failed);
-        for (int i = 0; i < histograms.length; i++) {
-            LatencyHistogram part = other.histograms[i];
-            if (part != null) {
-                histograms[i] = histograms[i] == null ? new LatencyHistogram() : histograms[i];
-                histograms[i].add(part, 1);
-            }
-        }
         Map<String, Long> counts = new HashMap<>(errors);
         other.errors.forEach((code, count) -> counts.merge(code, count, Long::sum));
         errors = counts;
@@ -188,8 +182,9 @@ public final class LoopStatistics {
         }
     }
 
-    /** Asks the event loop to reset its maxima. */
-    void forgetMaxima() {
+    /** Drops the histograms, and asks the event loop to reset its maxima. A command that ends meanwhile may count in no histogram. */
+    void forgetDurations() {
+        Arrays.fill(histograms, null);
         maximaForgotten = true;
     }
 

@@ -1,10 +1,11 @@
 package io.granary.node.metrics;
 
 import io.granary.slots.Slot;
+import java.util.Arrays;
 
 /**
  * The counters of one event loop for the commands of each slot. Only that event loop writes them. Other threads read them
- * without a lock, so a sum may miss the last few commands. No counter ever decreases: see {@link SlotStatistics#forget}.
+ * without a lock, so a sum may miss the last few commands. A single counter never decreases: see {@link SlotStatistics#forget}.
  *
  * <p>The counters of a slot lie side by side and take half a cache line. Neighbouring slots share a page, which is created when
  * one of its slots is first used. All counters together do not fit into the nearest caches. So the event loop first
@@ -61,6 +62,11 @@ public final class SlotCounts {
         page[at + NANOS] += nanos;
         page[at + BYTES_IN] += bytesIn;
         page[at + BYTES_OUT] += bytesOut;
+    }
+
+    /** Drops all counters. Any thread may do this. Costs that the event loop adds meanwhile may be dropped, too. */
+    void clear() {
+        Arrays.fill(pages, null);
     }
 
     long of(int slot, int kind) {

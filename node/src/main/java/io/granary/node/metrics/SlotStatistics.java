@@ -1,6 +1,5 @@
 package io.granary.node.metrics;
 
-import io.granary.slots.Slot;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -63,8 +62,7 @@ public final class SlotStatistics {
 
     /** Resets the counters of all slots: CONFIG RESETSTAT. */
     public synchronized void forgetAll() {
-        for (int slot = 0; slot < Slot.COUNT; slot++) {
-            forget(slot);
-        }
+        loops.forEach(SlotCounts::clear);
+        before.clear();
     }
 }

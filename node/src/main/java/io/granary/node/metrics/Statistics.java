@@ -109,16 +109,12 @@ public final class Statistics {
     public LatencyHistogram histogram(int command) {
         LatencyHistogram sum = new LatencyHistogram();
         for (LoopStatistics loop : loops) {
-            add(sum, loop.histograms[command], 1);
+            LatencyHistogram part = loop.histograms[command];
+            if (part != null) {
+                sum.add(part);
+            }
         }
-        add(sum, before.histograms[command], -1);
         return sum;
-    }
-
-    private static void add(LatencyHistogram sum, LatencyHistogram part, int sign) {
-        if (part != null) {
-            sum.add(part, sign);
-        }
     }
 
     /** How often each error code was answered, by code. */
@@ -140,7 +136,7 @@ public final class Statistics {
         LoopStatistics now = new LoopStatistics(commandCount());
         loops.forEach(now::add);
         before = now;
-        loops.forEach(LoopStatistics::forgetMaxima);
+        loops.forEach(LoopStatistics::forgetDurations);
     }
 
     private long sum(ToLongFunction<LoopStatistics> field) {

@@ -43,17 +43,17 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void whatWasCountedBeforeCanBeTakenOff() {
+    void aSumHasTheDurationsOfAllParts() {
         histogram.record(5_000);
-        LatencyHistogram before = new LatencyHistogram();
-        before.add(histogram, 1);
+        LatencyHistogram sum = new LatencyHistogram();
+        sum.add(histogram);
         histogram.record(70_000_000);
 
-        histogram.add(before, -1);
+        sum.add(histogram);
 
-        assertThat(histogram.count()).isEqualTo(1);
-        assertThat(histogram.microsAt(0)).isCloseTo(70_000, within(700.0));
-        assertThat(histogram.buckets()).singleElement().returns(1L, LatencyHistogram.Bucket::calls);
+        assertThat(sum.count()).isEqualTo(3);
+        assertThat(sum.microsAt(100)).isCloseTo(70_000, within(700.0));
+        assertThat(sum.buckets()).extracting(LatencyHistogram.Bucket::calls).containsExactly(2L, 3L);
     }
 
     @Test
