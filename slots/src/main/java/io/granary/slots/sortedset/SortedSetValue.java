@@ -96,10 +96,14 @@ public final class SortedSetValue extends ScoredMembers {
         }
     }
 
-    /** Changes the name of the encoding from "skiplist" to "listpack" at the end of an operation. In a listpack, zeros have no sign. */
-    void callListpack() {
+    /**
+     * Changes the name of the encoding from "skiplist" to "listpack" at the end of an operation. In a listpack, zeros have no sign.
+     *
+     * @param signedZero false if no score is -0. Then no score has to be parsed
+     */
+    void callListpack(boolean signedZero) {
         store.encoding(record, Encoding.LISTPACK.scored(expires()).code);
-        if (isLarge()) {
+        if (isLarge() || !signedZero) {
             return;
         }
         PackedValue members = new PackedValue(store, record, hash);
@@ -130,6 +134,11 @@ public final class SortedSetValue extends ScoredMembers {
         insert(members, placeOf(members, stored, member, offset, length), member, offset, length, stored, NO_EXPIRY);
         record = members.record();
         growIfTooLarge();
+    }
+
+    /** See {@link ScoreTree#addDescending}. The set must be large, and its encoding "skiplist". */
+    long addDescending(MemorySegment bytes, long first) {
+        return isEmpty() ? first : membersToChange().addDescending(bytes, first);
     }
 
     /** The place for a new member. Members are often added in ascending order, so this method tries the end first. */
