@@ -138,6 +138,20 @@ public final class Membership {
         if (node.meeting && pong.stamp() != null && pong.stamp().answered() != 0) {
             accepted(node);
         }
+        if (node.joiningBoot != 0 && pong.stamp() != null) {
+            watchJoining(node, pong.stamp());
+        }
+    }
+
+    /** A new node may lose its power before it has stored this one. If the same process forgets this node, an operator wants that. */
+    private void watchJoining(Node node, BusHeader.Stamp answer) {
+        Link link = node.openLink();
+        if (answer.answered() == 0 && answer.boot() != node.joiningBoot && link != null) {
+            node.joiningBoot = 0;
+            links.meet(node, link);
+        } else if (answer.answered() != 0 || state.nowMs - node.metMs > state.settings.nodeTimeoutMs()) {
+            node.joiningBoot = 0;
+        }
     }
 
     private void accepted(Node node) {
@@ -177,8 +191,7 @@ public final class Membership {
         if (node.expected != null) {
             links.meet(node, link);
         } else if (!node.meeting && header.stamp() != null && header.isPrimary() && header.slots().isEmpty()) {
-            // a new node that has begun the meeting may lose its power before it has stored this one
-            node.meeting = true;
+            node.joiningBoot = header.requireStamp().boot();
             node.metMs = state.nowMs;
         }
         pinging.announce();

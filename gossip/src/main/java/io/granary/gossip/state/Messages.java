@@ -124,7 +124,8 @@ public final class Messages {
         BusHeader.Stamp asked = ping.header().stamp();
         BusHeader header = headers.next();
         // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
-        boolean provisional = !state.out.isStored(asker.storedFrom) && (asker.isPrimary() && !asker.isVoter() || isAloneInFile());
+        boolean provisional = !state.out.isStored(asker.storedFrom)
+                && (asker.isPrimary() && !asker.isVoter() || !state.myself.isVoter() && isAloneInFile());
         if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), promiseMs));
         }

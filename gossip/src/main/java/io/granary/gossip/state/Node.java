@@ -134,6 +134,9 @@ public final class Node {
 
     public long metMs;
 
+    /** The process of a new node that has met this one at {@code metMs}, until it has stored this node; otherwise 0. */
+    public long joiningBoot;
+
     /** The first save of the nodes file that has the node. */
     public long storedFrom;
 

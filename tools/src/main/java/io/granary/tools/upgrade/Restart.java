@@ -51,7 +51,7 @@ final class Restart {
 
     /** A text that changes while the restart makes progress. */
     String progress() {
-        return commandRuns + " " + after.contact() + " " + runId(after) + " " + after.info().text("master_sync_read_bytes") + " " + problem;
+        return commandRuns + " " + after.problem() + " " + runId(after) + " " + after.info().text("master_sync_read_bytes") + " " + problem;
     }
 
     /** Why the restart is not complete, and the next step. */
