@@ -173,6 +173,15 @@ final class SmallHeapTest {
     }
 
     @Test
+    void anIntersectionOfVeryManyLargeSetsFits() {
+        try (Connection client = node.connect()) {
+            reply(client, "EVAL", "for i = 1, 5000 do redis.call('SADD', KEYS[1], 'member:' .. i) end", "1", "s");
+            assertThat(reply(client, words("SINTERCARD 150000" + " s".repeat(150_000) + " LIMIT 1")).text()).isEqualTo("1");
+            reply(client, "DEL", "s");
+        }
+    }
+
+    @Test
     void argumentsAndFunctionsCountToo() throws InterruptedException, ExecutionException {
         requireRefusals("EVAL", "return 1", "0", text(20 * MB), text(20 * MB));
         try (Connection client = node.connect()) {

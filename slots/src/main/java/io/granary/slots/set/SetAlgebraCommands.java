@@ -24,6 +24,9 @@ import java.util.function.ObjLongConsumer;
 /** The commands that intersect, unite and subtract sets. A result is built outside of the keyspace, and stored when it is complete. */
 public final class SetAlgebraCommands {
 
+    /** So many sets of a request keep their position between two searches. Each position takes about 500 bytes of the heap. */
+    private static final int KEPT_POSITIONS_MAX = 16;
+
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SET,
         Command.of("SINTER", "key [key ...]", SetAlgebraCommands::sinter)
@@ -156,7 +159,7 @@ public final class SetAlgebraCommands {
 
     private static boolean inAll(SetValue[] sets, PackedElement member) {
         for (int i = 1; i < sets.length; i++) {
-            if (!sets[i].containsNext(member)) {
+            if (!contains(sets, i, member)) {
                 return false;
             }
         }
@@ -277,10 +280,14 @@ public final class SetAlgebraCommands {
 
     private static boolean inNoOther(SetValue[] sets, PackedElement member) {
         for (int i = 1; i < sets.length; i++) {
-            if (sets[i] != null && sets[i].containsNext(member)) {
+            if (sets[i] != null && contains(sets, i, member)) {
                 return false;
             }
         }
         return true;
+    }
+
+    private static boolean contains(SetValue[] sets, int i, PackedElement member) {
+        return i <= KEPT_POSITIONS_MAX ? sets[i].containsNext(member) : sets[i].contains(member);
     }
 }
