@@ -10,6 +10,7 @@ import io.granary.node.simulation.Simulation;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotRange;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The machines of one site, and the cluster on them. Requests of the test do not pass the line. */
@@ -41,6 +43,7 @@ public final class Site {
     private final Host office;
     /** The first primaries come first. */
     private final Map<SimulatedServer, Integer> standalonePorts = new LinkedHashMap<>();
+    private final List<SimulatedServer> dismissed = new ArrayList<>();
     /** Empty for none. */
     private String password = "";
 
@@ -93,7 +96,12 @@ public final class Site {
     // ---- the nodes ----
 
     public List<SimulatedServer> servers() {
-        return List.copyOf(standalonePorts.keySet());
+        return standalonePorts.keySet().stream().filter(server -> !dismissed.contains(server)).toList();
+    }
+
+    /** The machines that no longer count as part of the site. */
+    public List<SimulatedServer> dismissed() {
+        return List.copyOf(dismissed);
     }
 
     public List<SimulatedServer> running() {
@@ -238,6 +246,30 @@ public final class Site {
         awaitWhole();
     }
 
+    /** Moves all slots of a primary. Waits until the node has become a replica. */
+    public void moveAllSlots(SimulatedServer from, SimulatedServer to) {
+        soon(() -> require(from, Stream.of(Stream.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"),
+                myself(from).slots().stream().flatMap(range -> Stream.of(range.first(), range.last())), Stream.of("NODE", id(to)))
+                .flatMap(words -> words).toArray()));
+        soon(() -> assertThat(myself(from).isPrimary()).isFalse());
+        awaitWhole();
+    }
+
+    /** Counts a machine no longer as part of the site. The test has to remove its node from the cluster. */
+    public void dismiss(SimulatedServer server) {
+        dismissed.add(server);
+    }
+
+    /** Gives a node that is alone all slots that it lacks. */
+    public void addAllSlots(SimulatedServer server) {
+        List<SlotRange> owned = myself(server).slots();
+        List<Integer> lacking = IntStream.range(0, Slot.COUNT).filter(slot -> owned.stream().noneMatch(range -> range.contains(slot)))
+                .boxed().toList();
+        if (!lacking.isEmpty()) {
+            require(server, Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), lacking.stream()).toArray());
+        }
+    }
+
     public void losePower() {
         servers().forEach(server -> server.kill(true));
     }
@@ -249,6 +281,7 @@ public final class Site {
 
     /** All machines lose their power and their disks. A new cluster of the first shape runs at the same addresses. */
     public void returnEmpty() {
+        dismissed.clear();
         losePower();
         servers().forEach(SimulatedServer::eraseDisk);
         form(this);
@@ -258,14 +291,14 @@ public final class Site {
     public void awaitWhole() {
         soon(() -> servers().forEach(server -> {
             assertThat(ask(server, "CLUSTER", "INFO")).as("node %d", server.port()).contains("cluster_state:ok");
-            assertThat(known(server)).hasSize(shape.nodes()).noneMatch(node -> node.isFailing() || node.inHandshake())
+            assertThat(known(server)).hasSameSizeAs(servers()).noneMatch(node -> node.isFailing() || node.inHandshake())
                     .filteredOn(node -> node.isPrimary() && node.slotCount() == 0).isEmpty();
             assertThat(ask(server, "INFO", "replication")).as("node %d", server.port()).doesNotContain("master_link_status:down");
         }));
     }
 
     void close() {
-        servers().forEach(server -> server.kill(false));
+        standalonePorts.keySet().forEach(server -> server.kill(false));
     }
 
     @Override

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +29,6 @@ final class Applications {
     private static final int THREADS = 2;
     private static final int REST_MS_MAX = 400;
     private static final int HURRIED_REST_MS_MAX = 40;
-    /** A standby empties a slot only when its new keys have arrived, and needs less time to load them. */
-    private static final long REFILL_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
     private static final List<String> INFO = List.of("INFO", "following");
     private static final List<String> REFUSALS = List.of("EXECABORT", "READONLY", "MOVED");
 
@@ -41,8 +38,7 @@ final class Applications {
     private final List<Thread> threads = new ArrayList<>();
     /** The highest epoch that each node has told. */
     private final Map<SimulatedServer, Long> heard = new HashMap<>();
-    /** Since when the standby lacks keys of a place. */
-    private final Map<Place, Long> lackingSinceNanos = new HashMap<>();
+    private final KeptCopy keptCopy;
     /** The site must acknowledge nothing in an earlier epoch. */
     private long firstOpenEpoch;
     private boolean stopped;
@@ -63,6 +59,7 @@ final class Applications {
         this.site = site;
         this.roles = roles;
         this.ledger = ledger;
+        keptCopy = new KeptCopy(roles, ledger);
     }
 
     /** Writes once to each place, before the site belongs to a pair. */
@@ -82,7 +79,17 @@ final class Applications {
         return new Answer(place, site, roles.epoch(), askedNanos, Simulation.nowNanos(), content);
     }
 
-    private Frame insist(Place place, List<List<String>> requests) {
+    /** Reads all places of a standby, and waits for the end of a refill. */
+    void requireKeptCopy() {
+        for (Place place : Place.ALL) {
+            while (!judge(read(place))) {
+                Pause.ms(HURRIED_REST_MS_MAX);
+            }
+        }
+    }
+
+    /** Repeats requests until the site accepts them. Returns the last reply. */
+    Frame insist(Place place, List<List<String>> requests) {
         List<Frame> replies = new ArrayList<>();
         try (Client client = new Client(site)) {
             Runnable attempt = () -> {
@@ -101,6 +108,7 @@ final class Applications {
     }
 
     void start() {
+        stopped = false;
         site.office().run(() -> Stream.generate(() -> Thread.startVirtualThread(this::work)).limit(THREADS).forEach(threads::add));
     }
 
@@ -120,7 +128,11 @@ final class Applications {
         RandomGenerator random = ThreadLocalRandom.current();
         try (Client client = new Client(site)) {
             while (!stopped) {
-                write(client, Place.ALL.get(random.nextInt(Place.ALL.size())));
+                Place place = Place.ALL.get(random.nextInt(Place.ALL.size()));
+                write(client, place);
+                if (ledger.hasEvictions() && place.equals(Place.PAGES)) {
+                    client.ask(place, FullCache.write(ledger.nextWrite()));
+                }
                 Pause.ms(1 + random.nextInt(roles.areChanging() ? HURRIED_REST_MS_MAX : REST_MS_MAX));
             }
         }
@@ -183,13 +195,12 @@ final class Applications {
         if (replies.isEmpty() || replies.getFirst().isError()) {
             return;
         }
-        Answer answer = new Answer(place, site, role.epoch, askedNanos, Simulation.nowNanos(), Content.of(replies.getFirst()));
-        ledger.readAtOtherSite(answer);
-        boolean whole = answer.content().isConsistent() && !answer.content().firstWrite().isEmpty();
-        if (whole || !roles.hasIntactCopy(site) || !ledger.isUnharmed(place)) {
-            lackingSinceNanos.remove(place);
-        } else if (askedNanos - lackingSinceNanos.computeIfAbsent(place, _ -> askedNanos) > REFILL_NANOS_MAX) {
-            fail("The standby has destroyed its copy of %s", answer);
-        }
+        judge(new Answer(place, site, role.epoch, askedNanos, Simulation.nowNanos(), Content.of(replies.getFirst())));
+    }
+
+    /** Returns false while the slot of a copy is refilled. Fails if this takes too long. */
+    private boolean judge(Answer ofCopy) {
+        ledger.readAtOtherSite(ofCopy);
+        return keptCopy.check(ofCopy);
     }
 }

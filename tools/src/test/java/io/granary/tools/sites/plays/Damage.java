@@ -79,6 +79,7 @@ final class Damage {
                 tell(site, servers.get(servers.size() - 1 - fault.choice() % ((servers.size() + 1) / 2)), "CLUSTER", "FAILOVER");
             }
             case SLOT_MOVE -> move(site, Place.ALL.get(fault.choice() % Place.ALL.size()).slot());
+            case SAVE -> servers.forEach(each -> tell(site, each, "SAVE"));
             case CUT -> line.cut();
             case ONE_WAY_CUT -> line.cutFrom(site);
             case RESET -> line.reset();

@@ -19,6 +19,8 @@ record Fault(Kind kind, boolean atActiveSite, int choice) {
         ISOLATION,
         KILL_SITE, POWER_SITE,
         FAILOVER, SLOT_MOVE,
+        /** All nodes of a site save a snapshot. A site without append-only files returns to it after a restart. */
+        SAVE,
         CUT, ONE_WAY_CUT, RESET, NARROW_LINE
     }
 

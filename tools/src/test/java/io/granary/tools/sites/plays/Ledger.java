@@ -34,6 +34,7 @@ final class Ledger {
     private final NavigableMap<Long, StatedLoss> losses = new TreeMap<>();
     private final List<OwnLoss> ownLosses = new ArrayList<>();
     private int writes;
+    private boolean evictions;
 
     /** What a site has answered to a write or a read. */
     record Answer(Place place, Site site, long epoch, long askedNanos, long answeredNanos, Content content) {
@@ -89,7 +90,20 @@ final class Ledger {
         ownLosses.add(new OwnLoss(site, Simulation.nowNanos()));
     }
 
+    /** The sites are full caches, which may evict each key with a lifetime. */
+    void mayEvict() {
+        evictions = true;
+    }
+
     // ---- questions ----
+
+    boolean hasEvictions() {
+        return evictions;
+    }
+
+    List<Integer> acknowledgedOf(Content content) {
+        return content.writes().stream().filter(acknowledged::containsKey).toList();
+    }
 
     boolean beganWithLoss(long epoch) {
         return losses.containsKey(epoch);
@@ -123,8 +137,11 @@ final class Ledger {
 
     void check() {
         copies.values().forEach(this::requireRealHistory);
+        copies.values().forEach(this::requireRealRenewals);
+        acknowledged.values().forEach(this::requireFullLifetime);
         for (Answer answer : answers) {
             requireRealHistory(answer);
+            requireRealRenewals(answer);
             if (!answer.content.isConsistent() && !wasIncomplete(answer.place, answer.epoch)) {
                 fail("The keys belong to different moments: %s", answer);
             }
@@ -150,6 +167,29 @@ final class Ledger {
             } else if (write != null && !answer.content.continues(write.content)) {
                 fail("No active site has had this state: %s%nWrite %d had another past: %s", answer, number, write);
             }
+        }
+    }
+
+    /** A site that has dropped the key by itself counts the later renewals from 0. */
+    private void requireRealRenewals(Answer answer) {
+        List<Integer> numbers = answer.content.writes();
+        Answer last = numbers.isEmpty() ? null : acknowledged.get(numbers.getLast());
+        if (last != null && answer.content.renewals() != 0 && answer.content.renewals() != last.content.renewals()) {
+            fail("A renewed key differs: %s%nIts last write was %s", answer, last);
+        }
+    }
+
+    /** A write within the lifetime that the write before it has set finds the key, also at another site. */
+    private void requireFullLifetime(Answer write) {
+        List<Integer> numbers = write.content.writes();
+        Answer before = numbers.size() < 2 ? null : acknowledged.get(numbers.get(numbers.size() - 2));
+        if (before == null || write.content.renewals() == before.content.renewals() + 1) {
+            return;
+        }
+        boolean mayBeGone = evictions || wasIncomplete(write.place, write.epoch)
+                || write.answeredNanos - before.askedNanos + 2 * CLOCK_ERROR_NANOS > TimeUnit.MILLISECONDS.toNanos(Content.LIFETIME_MS);
+        if (!mayBeGone || write.content.renewals() != 1) {
+            fail("A key has lost a renewal: %s%nThe write before it was %s", write, before);
         }
     }
 

@@ -28,6 +28,8 @@ abstract class PairPlay extends TwoSites {
         /** It keeps each acknowledged write. */
         QUORUM("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority"),
         FILES("--appendonly", "yes"),
+        /** It saves once at the beginning, and then only as a {@link Fault}. */
+        SNAPSHOT("--save", ""),
         MEMORY("--save", "");
 
         private final List<String> directives;
@@ -51,15 +53,15 @@ abstract class PairPlay extends TwoSites {
     Procedures procedures;
 
     /** Forms both sites, writes the first keys, and makes us the standby of eu. */
-    final void pair(Plan ofEu, Plan ofUs, String... directives) {
-        start(ofEu.shape, directives(ofEu, directives), ofUs.shape, directives(ofUs, directives));
+    final void pair(Plan ofEu, Plan ofUs, boolean fullCache, String... directives) {
+        start(ofEu.shape, directives(ofEu, fullCache, directives), ofUs.shape, directives(ofUs, fullCache, directives));
         Stream.of(eu, us).flatMap(site -> site.servers().stream()).forEach(server -> server.disk().noteSaves());
         roles = new Roles(eu, us);
         Stream.of(eu, us).forEach(site -> applications.put(site, new Applications(site, roles, ledger)));
         Set<Site> durable = Stream.of(eu, us).filter(site -> (site == eu ? ofEu : ofUs).durability == Durability.QUORUM)
                 .collect(Collectors.toSet());
         damage = new Damage(applications, durable, line, roles, ledger);
-        procedures = new Procedures(roles, ledger, damage, folder);
+        procedures = new Procedures(applications, roles, ledger, damage, folder);
         applicationsOf(eu).writeFirst();
         for (Place place : Place.ALL) {
             byte[] ballast = new byte[BALLAST_BYTES];
@@ -67,13 +69,19 @@ abstract class PairPlay extends TwoSites {
             assertThat(eu.ask("HSET", place.key("document"), "slot", place.slot(), "ballast", HexFormat.of().formatHex(ballast)))
                     .containsOnlyDigits();
         }
+        if (fullCache) {
+            ledger.mayEvict();
+            FullCache.fill(eu, applicationsOf(eu));
+        }
         granary("follow", eu.address(), us.address(), "--standby");
+        Stream.of(eu, us).filter(site -> (site == eu ? ofEu : ofUs).durability == Durability.SNAPSHOT)
+                .forEach(site -> site.servers().forEach(server -> assertThat(site.ask(server, "SAVE")).isEqualTo("OK")));
         applications.values().forEach(Applications::start);
     }
 
-    private static List<String> directives(Plan plan, String... further) {
-        return Stream.of(List.of("--cluster-databases", "2", "--rdbcompression", "no"), plan.durability.directives, List.of(further))
-                .flatMap(List::stream).toList();
+    private static List<String> directives(Plan plan, boolean fullCache, String... further) {
+        return Stream.of(List.of("--cluster-databases", "2", "--rdbcompression", "no"), plan.durability.directives,
+                fullCache ? FullCache.DIRECTIVES : List.<String>of(), List.of(further)).flatMap(List::stream).toList();
     }
 
     final Applications applicationsOf(Site site) {
@@ -108,7 +116,9 @@ abstract class PairPlay extends TwoSites {
         }
     }
 
+    /** The end of each play. The applications have stopped, and the standby follows. */
     final void requireEqualSites() {
+        List.of(eu, us).forEach(Leavers::requireOnTheirOwn);
         soon(() -> assertThat(everything(roles.standby())).as("the standby").isEqualTo(everything(roles.active())));
     }
 

@@ -11,7 +11,9 @@ record Place(int slot, int database, boolean standalone) {
 
     /** The owner of slot 0 is the runner, and has the standalone server. */
     static final Place HOME = new Place(0, 0, false);
-    static final List<Place> ALL = List.of(HOME, new Place(0, 2, true), new Place(6000, 1, false), new Place(9000, 0, false),
+    /** Also has the pages of a {@link FullCache}. */
+    static final Place PAGES = new Place(9000, 0, false);
+    static final List<Place> ALL = List.of(HOME, new Place(0, 2, true), new Place(6000, 1, false), PAGES,
             new Place(Slot.COUNT - 1, 1, false));
 
     String key(String name) {

@@ -37,6 +37,7 @@ final class Procedures {
     private static final int POLLS_MAX = 360;
     private static final int SWITCH_POLLS_MAX = 40;
 
+    private final Map<Site, Applications> applications;
     private final Roles roles;
     private final Ledger ledger;
     private final Damage damage;
@@ -46,7 +47,8 @@ final class Procedures {
     /** The slots that the latest {@code take-over --lost} may have named as incomplete. */
     private SlotSet incomplete = SlotSet.EMPTY;
 
-    Procedures(Roles roles, Ledger ledger, Damage damage, Path folder) {
+    Procedures(Map<Site, Applications> applications, Roles roles, Ledger ledger, Damage damage, Path folder) {
+        this.applications = applications;
         this.roles = roles;
         this.ledger = ledger;
         this.damage = damage;
@@ -60,7 +62,7 @@ final class Procedures {
     /** Returns whether the command has succeeded. */
     boolean switchSites(Meanwhile meanwhile) {
         roles.beginChange();
-        boolean switched = run(roles.standby(), meanwhile, "take-over").code() == 0;
+        boolean switched = takeOver(meanwhile).code() == 0;
         roles.endChange(switched);
         if (switched) {
             roles.heardOf(roles.epoch() + 1);
@@ -74,13 +76,13 @@ final class Procedures {
         Site site = roles.standby();
         roles.beginChange();
         incomplete = SlotSet.EMPTY;
-        Run run = run(site, meanwhile, "take-over", "--lost");
+        Run run = takeOver(meanwhile, "--lost");
         if (run.err().contains("--incomplete")) {
             boolean undisturbed = roles.hasIntactCopy(site) && !ledger.hasOwnLoss();
             if (undisturbed && !run.err().contains("is closed, so it cannot check")) {
                 fail("An undisturbed standby is incomplete: %s", run.err());
             }
-            run = run(site, Meanwhile.NOTHING, "take-over", "--lost", "--incomplete");
+            run = takeOver(Meanwhile.NOTHING, "--lost", "--incomplete");
             if (!undisturbed) {
                 incomplete = run.code() == 0 ? SavedSurplus.slots(json(run.out()).required("incompleteSlots")) : SlotSet.ALL;
             }
@@ -100,6 +102,12 @@ final class Procedures {
         Simulation.count("a take-over with a loss", succeeded);
         Simulation.count("a take-over with incomplete slots", succeeded && !incomplete.isEmpty());
         return succeeded;
+    }
+
+    /** The standby of a full cache exceeds its {@code maxmemory}. */
+    private Run takeOver(Meanwhile meanwhile, String... options) {
+        Stream<String> verb = ledger.hasEvictions() ? Stream.of("take-over", "--ignore-maxmemory") : Stream.of("take-over");
+        return run(roles.standby(), meanwhile, Stream.concat(verb, Stream.of(options)).toArray(String[]::new));
     }
 
     /** Whether the site that is not active has been given up, and no {@code rejoin} has succeeded since. */
@@ -153,6 +161,7 @@ final class Procedures {
             } else if (status.path("pair").path("completeUpTo").asLong() > begunMs && follows(status) && isAll(standby, "standby")
                     && isAll(roles.active(), "active")) {
                 roles.settled();
+                applications.get(standby).requireKeptCopy();
                 return;
             }
             Pause.ms(POLL_MS);
@@ -178,6 +187,7 @@ final class Procedures {
     private void copyAgain(JsonNode status) {
         Simulation.count("a standby that keeps its copy, because the active site has lost writes", true);
         assertThat(ledger.hasOwnLoss()).as("the active site has lost nothing, but the standby waits for the operator: %s", status).isTrue();
+        applications.get(roles.standby()).requireKeptCopy();
         roles.disturb(roles.standby());
         run(roles.standby(), Meanwhile.NOTHING, "following", "--copy-again");
     }

@@ -1,5 +1,6 @@
 package io.granary.tools.sites.plays;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.tools.sites.Site;
 
 /** What the play knows about the roles of the sites. It follows the nodes with a delay. */
@@ -11,6 +12,7 @@ final class Roles {
     private boolean changing;
     private boolean certain = true;
     private boolean intactCopy;
+    private long intactSinceNanos;
 
     Roles(Site first, Site second) {
         this.first = first;
@@ -62,6 +64,7 @@ final class Roles {
     /** The standby has been seen to follow, with all keys. */
     void settled() {
         certain = true;
+        intactSinceNanos = intactCopy ? intactSinceNanos : Simulation.nowNanos();
         intactCopy = true;
     }
 
@@ -73,5 +76,9 @@ final class Roles {
     /** Whether a site is a standby that has no reason to lack keys. */
     boolean hasIntactCopy(Site site) {
         return intactCopy && site == standby();
+    }
+
+    boolean hasIntactCopySince(Site site, long nanos) {
+        return hasIntactCopy(site) && intactSinceNanos <= nanos;
     }
 }

@@ -24,10 +24,11 @@ class SitesStepsTest extends PairPlay {
     private static final List<Shape> SHAPES = List.of(new Shape(1, 0), new Shape(1, 1), new Shape(2, 0), new Shape(2, 1), new Shape(3, 0),
             new Shape(3, 1));
     private static final List<Durability> DURABILITIES = List.of(Durability.QUORUM, Durability.QUORUM, Durability.QUORUM, Durability.QUORUM,
-            Durability.FILES, Durability.MEMORY);
+            Durability.FILES, Durability.SNAPSHOT, Durability.SNAPSHOT, Durability.MEMORY);
     private static final List<Integer> DELAYS_MS = List.of(2, 40, 40, 100);
     private static final int STEPS_MAX = 6;
     private static final int PLAYS_PER_EMPTY_SITE = 8;
+    private static final int PLAYS_PER_FULL_CACHE = 5;
     private static final int LINES_BEFORE_FAULT_MAX = 12;
     private static final int LINE_MS_MAX = 500;
     private static final int SHORT_CUT_MS = 2000;
@@ -41,26 +42,31 @@ class SitesStepsTest extends PairPlay {
         List<Shape> shapes = new ArrayList<>(SHAPES);
         Collections.shuffle(shapes, random);
         largeBacklog = random.nextBoolean();
-        pair(new Plan(shapes.get(0), any(DURABILITIES, random)), new Plan(shapes.get(1), any(DURABILITIES, random)),
+        boolean fullCache = random.nextInt(PLAYS_PER_FULL_CACHE) == 0;
+        pair(new Plan(shapes.get(0), any(DURABILITIES, random)), new Plan(shapes.get(1), any(DURABILITIES, random)), fullCache,
                 "--repl-backlog-size", largeBacklog ? "4mb" : "16kb");
         line.delayMs(any(DELAYS_MS, random));
         boolean emptySite = random.nextInt(PLAYS_PER_EMPTY_SITE) == 0;
         boolean emptyActiveSite = random.nextBoolean();
         procedures.settle();
-        Simulation.steps(Stream.generate(() -> Step.random(random)).limit(random.nextInt(2, STEPS_MAX + 1)).toList()).forEach(this::take);
+        List<Step> steps = Stream.generate(() -> Step.random(random)).limit(random.nextInt(2, STEPS_MAX + 1)).toList();
+        for (Step step : Simulation.steps(steps)) {
+            take(step);
+        }
         if (emptySite) {
             loseSiteForGood(emptyActiveSite);
         } else {
             finish();
         }
         Simulation.count("a site that returns empty", emptySite);
+        Simulation.count("a full cache whose sites change their roles", fullCache && roles.epoch() > 0);
     }
 
     private static <T> T any(List<T> choices, RandomGenerator random) {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private void take(Step step) {
+    private void take(Step step) throws InterruptedException {
         Simulation.note("step: " + step);
         procedures.observe();
         damage.aim();
@@ -89,6 +95,19 @@ class SitesStepsTest extends PairPlay {
             case SETTLE -> procedures.settle();
             case SHARE -> {
                 share();
+                suffer(step);
+            }
+            case LONG_CUT -> {
+                line.cut();
+                Pause.ms(Content.LIFETIME_MS);
+                damage.strike(new Fault(Kind.SAVE, false, 0));
+                damage.strike(new Fault(step.moment() % 3 == 0 ? Kind.SLOT_MOVE : Kind.KILL_SITE, false, step.moment()));
+                suffer(step);
+            }
+            case LEAVE -> {
+                procedures.settle();
+                leave(step.moment() % 2 == 0 ? roles.active() : roles.standby(), step.moment() / 4, step.moment() % 4 < 2);
+                damage.aim();
                 suffer(step);
             }
             case CALM -> calm();
@@ -122,6 +141,26 @@ class SitesStepsTest extends PairPlay {
         Pause.ms(step.thenMs());
         boolean succeeded = procedures.takeOverLost(_ -> suffer(step));
         assertThat(succeeded || !mustSucceed).as("an undisturbed standby takes over").isTrue();
+    }
+
+    /** A primary first hands its slots to its replica, or else to another primary. In a full cache, that one may have no room. */
+    private void leave(Site site, int choice, boolean restarts) throws InterruptedException {
+        SimulatedServer server = site.servers().get(choice % site.servers().size());
+        List<SimulatedServer> others = new ArrayList<>(site.primaries());
+        if (others.remove(server)) {
+            List<SimulatedServer> replicas = site.replicasOf(server);
+            if (replicas.isEmpty() && (others.isEmpty() || ledger.hasEvictions())) {
+                return;
+            }
+            roles.disturb(site);
+            if (replicas.isEmpty()) {
+                site.moveAllSlots(server, others.getFirst());
+            } else {
+                site.failOver(replicas.getFirst());
+            }
+            Simulation.count("a shard that leaves its site", replicas.isEmpty());
+        }
+        Leavers.remove(site, applicationsOf(site), server, restarts);
     }
 
     /** A node may refuse each of these changes. */

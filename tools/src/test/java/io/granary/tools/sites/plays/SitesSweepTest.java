@@ -68,31 +68,30 @@ class SitesSweepTest extends PairPlay {
         }
     }
 
-    private void begin() {
-        pair(new Plan(new Shape(2, 1), Durability.QUORUM), new Plan(new Shape(3, 1), Durability.QUORUM));
+    private void begin(boolean fullCache) {
+        pair(new Plan(new Shape(2, 1), Durability.QUORUM), new Plan(new Shape(3, 1), Durability.QUORUM), fullCache);
         procedures.settle();
         damage.aim();
     }
 
     /** The old site goes on writing, so it has a surplus. */
     private void split() {
-        begin();
         line.cut();
         Pause.ms(SURPLUS_MS);
     }
 
     @Swept(sample = SAMPLE)
     void plannedSwitch() throws IOException, InterruptedException {
-        begin();
+        begin(false);
         requireInRecording(procedures.switchSites(this::interrupt));
         finish();
     }
 
-    /** The old site fails in the middle of a switch, and does not return in time. */
+    /** The old site of a full cache fails in the middle of a switch, and does not return in time. */
     @Swept(sample = SAMPLE)
     @Tag("soak")
     void lossDuringSwitch() throws IOException, InterruptedException {
-        begin();
+        begin(true);
         procedures.switchSites(command -> moments(command).awaitCase(List.of(BLACKOUT)).ifPresent(damage::strike));
         Pause.ms(BRIEF_MS);
         procedures.observe();
@@ -103,8 +102,12 @@ class SitesSweepTest extends PairPlay {
         finish();
     }
 
+    /** A node has left the standby before. It must confirm no epoch to the old site. */
     @Swept(sample = SAMPLE)
     void takeOver() throws IOException, InterruptedException {
+        begin(false);
+        Leavers.remove(us, applicationsOf(us), us.servers().getLast(), false);
+        damage.aim();
         split();
         // the command mostly waits for the old site
         tickMs = Site.NODE_TIMEOUT_MS;
@@ -115,6 +118,7 @@ class SitesSweepTest extends PairPlay {
     @Swept(sample = SAMPLE)
     @Tag("soak")
     void rejoin() throws IOException, InterruptedException {
+        begin(false);
         split();
         assertThat(procedures.takeOverLost(Meanwhile.NOTHING)).isTrue();
         line.heal();

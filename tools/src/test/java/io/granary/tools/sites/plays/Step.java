@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * One step of a random play.
  *
  * @param faults they strike one after the other, while the action runs
- * @param moment chooses when each fault strikes
+ * @param moment chooses when each fault strikes, and the node or slot of the action
  * @param lasting whether the damage stays for the next steps
  */
 record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean lasting) {
@@ -17,7 +17,7 @@ record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean l
     private static final int MOMENTS = 1000;
     private static final int THEN_MS_MAX = 2500;
     private static final List<Action> MIX = List.of(Action.NONE, Action.NONE, Action.NONE, Action.SWITCH, Action.SWITCH, Action.BLACKOUT,
-            Action.SPLIT, Action.REJOIN, Action.SETTLE, Action.SHARE, Action.CALM);
+            Action.SPLIT, Action.REJOIN, Action.SETTLE, Action.SHARE, Action.CALM, Action.LONG_CUT, Action.LEAVE);
 
     enum Action {
         NONE,
@@ -33,6 +33,10 @@ record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean l
         SETTLE,
         /** The active site gets a user, a function and an index. */
         SHARE,
+        /** The line is cut for longer than a lifetime. Then the standby restarts from a snapshot, or moves a slot. */
+        LONG_CUT,
+        /** A node leaves its site with {@code del-node}. */
+        LEAVE,
         /** The promises that hold only without faults. */
         CALM
     }
