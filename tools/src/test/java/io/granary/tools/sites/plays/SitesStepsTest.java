@@ -104,6 +104,15 @@ class SitesStepsTest extends PairPlay {
                 damage.strike(new Fault(step.moment() % 3 == 0 ? Kind.SLOT_MOVE : Kind.KILL_SITE, false, step.moment()));
                 suffer(step);
             }
+            case SETBACK -> {
+                damage.strike(new Fault(Kind.SAVE, true, 0));
+                Pause.ms(step.moment());
+                damage.strike(new Fault(Kind.POWER_SITE, true, 0));
+                suffer(step);
+                if (!step.lasting()) {
+                    procedures.settle();
+                }
+            }
             case LEAVE -> {
                 procedures.settle();
                 leave(step.moment() % 2 == 0 ? roles.active() : roles.standby(), step.moment() / 4, step.moment() % 4 < 2);

@@ -17,7 +17,7 @@ record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean l
     private static final int MOMENTS = 1000;
     private static final int THEN_MS_MAX = 2500;
     private static final List<Action> MIX = List.of(Action.NONE, Action.NONE, Action.NONE, Action.SWITCH, Action.SWITCH, Action.BLACKOUT,
-            Action.SPLIT, Action.REJOIN, Action.SETTLE, Action.SHARE, Action.CALM, Action.LONG_CUT, Action.LEAVE);
+            Action.SPLIT, Action.REJOIN, Action.SETTLE, Action.SHARE, Action.CALM, Action.LONG_CUT, Action.LEAVE, Action.SETBACK);
 
     enum Action {
         NONE,
@@ -35,6 +35,8 @@ record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean l
         SHARE,
         /** The line is cut for longer than a lifetime. Then the standby restarts from a snapshot, or moves a slot. */
         LONG_CUT,
+        /** The active site saves, goes on writing, and loses its power. Without a quorum, it returns to an older state. */
+        SETBACK,
         /** A node leaves its site with {@code del-node}. */
         LEAVE,
         /** The promises that hold only without faults. */
