@@ -120,6 +120,7 @@ abstract class PairPlay extends TwoSites {
     final void requireEqualSites() {
         List.of(eu, us).forEach(Leavers::requireOnTheirOwn);
         soon(() -> assertThat(everything(roles.standby())).as("the standby").isEqualTo(everything(roles.active())));
+        granary("compare", eu.address(), us.address());
     }
 
     private List<Object> everything(Site site) {
