@@ -265,6 +265,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
 
     @Override
     public void close() {
+        call.effects().close();
         buffers.close();
     }
 }

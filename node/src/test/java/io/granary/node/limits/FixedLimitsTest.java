@@ -33,6 +33,9 @@ final class FixedLimitsTest {
     private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";
     private static final Set<String> LARGE = Set.of(REPLY, "scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`");
     private static final String DICTIONARY = "words in a dictionary of a cluster";
+    private static final String COMPARED_NAME = "name of a compared key";
+    private static final String COMPARED_NAMES = "names that all comparisons at a node hold at one time";
+    private static final Set<String> IN_CLUSTER = Set.of(DICTIONARY, COMPARED_NAME, COMPARED_NAMES);
 
     @TestFactory
     Stream<DynamicTest> eachLimitIsAsTheManualSays() {
@@ -63,7 +66,7 @@ final class FixedLimitsTest {
     }
 
     private static String attempt(String limit, long size) {
-        try (TestNode node = TestNode.start("--cluster-enabled", limit.equals(DICTIONARY) ? "yes" : "no");
+        try (TestNode node = TestNode.start("--cluster-enabled", IN_CLUSTER.contains(limit) ? "yes" : "no");
                 Connection client = Connection.raw(node)) {
             return new Attempt(node, client).refusal(limit, size);
         }
@@ -89,6 +92,9 @@ final class FixedLimitsTest {
                         names(size, 2).map(name -> error(client, "SCRIPT", "LOAD", "--" + name)).collect(joining());
                 case "error, status or log line of a script" ->
                         unless(reply(client, "EVAL", "return {ok = ARGV[1]}", "0", text(size)).text().length() == size);
+
+                case COMPARED_NAME -> listForComparison(size);
+                case COMPARED_NAMES -> expectForComparison(size);
 
                 case "arrays and objects within each other" ->
                         error(client, "JSON.SET", "k", "$", "[".repeat((int) size) + "]".repeat((int) size));
@@ -178,6 +184,20 @@ final class FixedLimitsTest {
                 reply(client, "PUBLISH", channel, "end");
                 return unless(!subscriber.frame().items().getLast().text().equals("end"));
             }
+        }
+
+        /** The node sends one byte more than the limit, by which the tool knows a name that is too long. */
+        private String listForComparison(long bytes) {
+            takeAllSlots(client);
+            // the tag has slot 0, which is on the first page
+            String name = "{06S}" + text(bytes + 1 - 5);
+            reply(client, "SET", name, "v");
+            return unless(reply(client, words("COMPARE KEYS 0 0")).items().getLast().text().equals(name));
+        }
+
+        private String expectForComparison(long bytes) {
+            takeAllSlots(client);
+            return error(client, words("COMPARE EXPECT 1 1", names(bytes, 128).flatMap(name -> Stream.of("0", name))));
         }
 
         private String create(String schema) {

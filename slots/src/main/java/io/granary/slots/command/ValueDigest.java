@@ -25,6 +25,11 @@ public interface ValueDigest {
     /** Adds one of several strings of an element. */
     void part(MemorySegment bytes, long offset, long length);
 
+    /** The number that stands for a score in this digest. */
+    default double canonical(double score) {
+        return score;
+    }
+
     /** The current element expires at this Unix time. */
     void expires(long atMs);
 

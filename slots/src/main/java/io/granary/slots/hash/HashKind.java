@@ -34,6 +34,11 @@ public final class HashKind implements ValueKind {
         return encoding.hasExpiries() ? 3 : 2;
     }
 
+    @Override
+    public long size(SlotStore store, long record) {
+        return new HashValue(store, record, 0, store.newTrees()).size();
+    }
+
     /** Every field has an expiry there. */
     @Override
     public int togetherInPart(Encoding encoding) {

@@ -11,6 +11,7 @@ import io.granary.resp.Segments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The string of a HyperLogLog: 16 bytes of header, then 16384 registers.
@@ -29,7 +30,7 @@ import java.lang.foreign.MemorySegment;
  *
  * To get the same bytes as Redis, this class also performs the same steps as Redis: see {@link #raise}.
  */
-final class HyperLogLog {
+public final class HyperLogLog {
     static final CommandException CORRUPTED = new CommandException("INVALIDOBJ Corrupted HLL object detected");
 
     static final int HEADER_BYTES = 16;
@@ -86,6 +87,15 @@ final class HyperLogLog {
         }
         int form = getByte(bytes, offset + FORM);
         return form == SPARSE || form == DENSE && length == DENSE_BYTES;
+    }
+
+    /** The registers in a string, one in each byte. Null if the string is no valid HyperLogLog. */
+    public static byte @Nullable [] registersOf(MemorySegment bytes, long offset, long length) {
+        try {
+            return isOne(bytes, offset, length) ? new HyperLogLog(bytes, offset, (int) length).registers() : null;
+        } catch (CommandException _) {
+            return null;
+        }
     }
 
     /**

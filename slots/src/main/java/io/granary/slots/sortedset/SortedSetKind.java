@@ -155,7 +155,7 @@ public final class SortedSetKind implements ValueKind {
         MemorySegment text = Arena.ofAuto().allocate(DoubleText.BYTES_MAX);
         while (cursor.next()) {
             PackedElement member = cursor.member();
-            byte[] score = DoubleText.ofDigits(cursor.score()).getBytes(StandardCharsets.US_ASCII);
+            byte[] score = DoubleText.ofDigits(digest.canonical(cursor.score())).getBytes(StandardCharsets.US_ASCII);
             MemorySegment.copy(score, 0, text, ValueLayout.JAVA_BYTE, 0, score.length);
             digest.part(member.bytes(), member.offset(), member.length());
             digest.part(text, 0, score.length);

@@ -17,6 +17,8 @@ import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 
 /** The stream type, as the rest of the server uses it. A packed stream consists of {@link StreamSection}s. */
 public final class StreamKind implements ValueKind {
@@ -52,19 +54,33 @@ public final class StreamKind implements ValueKind {
         }
     }
 
-    /** Leaves out the times and counts of deliveries, and consumers without pending entries, because a replica may have others. */
+    /**
+     * Leaves out the times and counts of deliveries, and consumers without pending entries, because a replica may have others. Also leaves
+     * out the pending IDs of deleted entries: the target of a slot move keeps them, but its replicas ignore their XCLAIM.
+     */
     @Override
     public void digestRest(SlotStore store, long record, ValueDigest digest) {
         StreamValue stream = new StreamValue(store, record, store.newTrees());
+        EntryCursor entries = stream.entries();
         digest.ordered(stream.lastId().toString());
         for (ConsumerGroup group : stream.consumerGroups().all()) {
             NumberedNames.Name name = group.name();
             digest.ordered(name.memory(), name.offset(), name.length());
-            digest.ordered(group.lastId() + " " + group.pendingCount());
+            digest.ordered(group.lastId().toString());
             PendingEntries pending = group.pending();
-            pending.forEach(group.number(), () -> digest.ordered(pending.id().toString()));
+            Map<Integer, Long> counts = new HashMap<>();
+            for (boolean more = pending.seek(group.number(), 0, 0); more; more = pending.next()) {
+                if (entries.find(pending.ms(), pending.sequence())) {
+                    digest.ordered(pending.id().toString());
+                    counts.merge(pending.consumer(), 1L, Long::sum);
+                }
+            }
             for (ConsumerGroup.Listed owner : group.consumersWithPending()) {
-                byte[] count = Long.toString(owner.pendingCount()).getBytes(StandardCharsets.US_ASCII);
+                Long owned = counts.get(owner.consumer().number());
+                if (owned == null) {
+                    continue;
+                }
+                byte[] count = owned.toString().getBytes(StandardCharsets.US_ASCII);
                 digest.part(name.memory(), name.offset(), name.length());
                 digest.part(owner.name().memory(), owner.name().offset(), owner.name().length());
                 digest.part(MemorySegment.ofArray(count), 0, count.length);

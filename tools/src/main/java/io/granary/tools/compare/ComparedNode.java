@@ -103,7 +103,8 @@ final class ComparedNode implements AutoCloseable {
         if (error.startsWith("NOPERM")) {
             return new Refusal(reason + ". The user needs +compare and %R~*");
         }
-        return error.startsWith("NOAUTH") || error.startsWith("WRONGPASS") ? new Refusal(reason) : new IOException(reason, failure);
+        boolean lasting = Stream.of("NOAUTH", "WRONGPASS", "ERR COMPARE needs").anyMatch(error::startsWith);
+        return lasting ? new Refusal(reason) : new IOException(reason, failure);
     }
 
     @Override

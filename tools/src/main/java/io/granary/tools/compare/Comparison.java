@@ -103,6 +103,7 @@ public final class Comparison {
     private void walk(Job job, ComparedNode source, ComparedNode copy) throws IOException {
         int slot = copy.unlisted().next(0);
         long step = 0;
+        long waitMs = Math.min(FIRST_WAIT_MS, timeoutMs);
         while (!copy.unlisted().isEmpty() && !stop.isSet()) {
             List<Key> ofSource = copy.unlisted().equals(source.unlisted()) ? source.list(SlotSet.EMPTY) : List.of();
             List<Key> listed = Stream.concat(ofSource.stream(), copy.list(source.unlisted()).stream()).distinct()
@@ -110,7 +111,7 @@ public final class Comparison {
             listed.stream().filter(Key::isCut).forEach(key -> note(job, key, Verdict.LONG_NAME));
             List<Key> batch = listed.stream().filter(key -> !key.isCut()).toList();
             if (!batch.isEmpty()) {
-                compare(job, source, copy, batch);
+                waitMs = compare(job, source, copy, batch, waitMs);
             }
             step = copy.unlisted().next(0) == slot ? step + 1 : 0;
             slot = copy.unlisted().next(0);
@@ -128,31 +129,33 @@ public final class Comparison {
         }
     }
 
-    /** A copy that lacks the marks is behind, or will never get them. So each further attempt waits twice as long. */
-    private void compare(Job job, ComparedNode source, ComparedNode copy, List<Key> batch) throws IOException {
-        Deadline end = Deadline.inMs(timeoutMs);
-        for (long waitMs = FIRST_WAIT_MS; !stop.isSet(); waitMs *= 2) {
+    /**
+     * A copy that lacks the marks is behind, or will never get them. So each further attempt waits twice as long, and the last one for the
+     * whole timeout. A wait begins after the last mark. Returns the wait that was long enough, with which the next batch begins.
+     */
+    private long compare(Job job, ComparedNode source, ComparedNode copy, List<Key> batch, long firstWaitMs) throws IOException {
+        for (long waitMs = firstWaitMs; !stop.isSet(); waitMs = Math.min(2 * waitMs, timeoutMs)) {
             long token = ThreadLocalRandom.current().nextLong();
             copy.expect(token, largestBytes, batch);
             source.expect(token, largestBytes, batch);
             List<Frame> ofSource = source.mark();
-            List<Frame> ofCopy = await(copy, Deadline.inMs(waitMs), end);
+            List<Frame> ofCopy = await(copy, Deadline.inMs(waitMs));
             if (ofCopy != null) {
                 for (int i = 0; i < batch.size(); i++) {
                     note(job, batch.get(i), Verdict.of(ofSource.get(i).text(), ofCopy.get(i).text()));
                 }
-                return;
+                return waitMs;
             }
-            if (end.passed() || planner.get().jobs().stream().noneMatch(job::hasNodesOf)) {
+            if (waitMs == timeoutMs || planner.get().jobs().stream().noneMatch(job::hasNodesOf)) {
                 break;
             }
         }
         throw new IOException("node " + job.copy().address() + " does not get the latest changes of " + job.source().address());
     }
 
-    private static @Nullable List<Frame> await(ComparedNode copy, Deadline attempt, Deadline end) throws IOException {
+    private static @Nullable List<Frame> await(ComparedNode copy, Deadline attempt) throws IOException {
         List<Frame> digests = copy.digests();
-        for (long pauseMs = 1; digests == null && !attempt.passed() && !end.passed(); pauseMs = Math.min(POLL_MS_MAX, 2 * pauseMs)) {
+        for (long pauseMs = 1; digests == null && !attempt.passed(); pauseMs = Math.min(POLL_MS_MAX, 2 * pauseMs)) {
             Deadline.pause(pauseMs);
             digests = copy.digests();
         }

@@ -63,7 +63,7 @@ final class CompareCommand implements Callable<Integer> {
         Optional<String> ofSites = SiteRole.of(cluster.survey())
                 .map(role -> "To compare this site with the other one: " + options.suggestion("compare", node, role.other()));
         Comparison comparison = run(() -> Plan.ofReplicas(cluster.now()));
-        if (comparison.plan().isEmpty()) {
+        if (comparison.plan().isEmpty() && comparison.differing().slots().isEmpty()) {
             throw new IOException("no primary has a replica, so there is nothing to compare" + ofSites.map(". "::concat).orElse(""));
         }
         int code = new ComparisonReport(comparison, "The primaries and their replicas").tell(options.screen());

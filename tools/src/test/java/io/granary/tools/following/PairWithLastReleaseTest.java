@@ -8,6 +8,8 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Programs;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
@@ -50,8 +52,15 @@ class PairWithLastReleaseTest {
             start(both);
             assertThat(released.ask("INCR", "count")).isEqualTo("1");
             Run.expecting(0, "follow", released.address().toString(), present.address().toString(), "--standby");
+            assertThatComparisonIsRefused(released, present);
 
             Run.expecting(0, "take-over", present.address().toString(), "--yes");
+            assertThatComparisonIsRefused(released, present);
+            // a comparison of the active site with its replicas sends such a mark to the standby
+            try (Connection connection = Connection.open(present.address(), new Access(null, null, 60_000))) {
+                connection.call("COMPARE", "EXPECT", 1, 1000, 0, "count");
+                connection.call("COMPARE", "MARK");
+            }
             assertThat(present.ask("INCR", "count")).isEqualTo("2");
             await().ignoreExceptionsInstanceOf(IOException.class).until(() -> released.ask("GET", "count").equals("2"));
             assertThatThrownBy(() -> released.ask("INCR", "count")).hasMessageContaining("READONLY");
@@ -61,6 +70,11 @@ class PairWithLastReleaseTest {
         } finally {
             both.forEach(TrialNode::kill);
         }
+    }
+
+    private static void assertThatComparisonIsRefused(TrialNode released, TrialNode present) {
+        assertThat(Run.expecting(1, "compare", present.address().toString(), released.address().toString()).err())
+                .contains("node " + released.address() + " lacks the command COMPARE", "Granary 0.4");
     }
 
     /** Like Granary before 0.3.0, Redis knows no site epoch. So it would accept writes after a take-over. */

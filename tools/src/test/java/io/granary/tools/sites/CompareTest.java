@@ -135,6 +135,31 @@ class CompareTest extends TwoSites {
     }
 
     @Simulated
+    void onlyTheContentsOfValuesCount() throws IOException {
+        start(new Shape(1, 1), SINGLE);
+        String member = "m".repeat(100);
+        eu.ask("ZADD", "zero", "-0", member);
+        damage("DEL", "zero");
+        damage("ZADD", "zero", 0, member);
+        Stream.of("dense", "registers").forEach(key -> eu.ask("PFADD", key, "a"));
+        eu.ask(eu.runner(), "DEBUG", "REPLICATE", "PFDEBUG", "TODENSE", "dense");
+        damage("PFADD", "registers", "b");
+        eu.ask("SET", "corrupt", "HYLL\u0001 is only the header of a HyperLogLog");
+        for (String key : List.of("deleted", "pending")) {
+            Stream.of("1-1", "1-2").forEach(id -> eu.ask("XADD", key, id, "a", 1));
+            eu.ask(eu.runner(), "XGROUP", "CREATE", key, "workers", 0);
+            Stream.of("one", "other")
+                    .forEach(name -> eu.ask(eu.runner(), "XREADGROUP", "GROUP", "workers", name, "COUNT", 1, "STREAMS", key, ">"));
+            damage("XACK", key, "workers", "1-1");
+        }
+        // as after a slot move: only the primary has the pending ID of a deleted entry
+        eu.ask("XDEL", "deleted", "1-1");
+
+        assertThat(named(compare(3, eu.address(), "--json"), "differing"))
+                .containsExactlyInAnyOrder("0 registers value", "0 pending value");
+    }
+
+    @Simulated
     void sitesOfDifferentShapesAreEqualUnderWritesUntilAHotCounterIsOffByOne() throws IOException {
         start(new Shape(2, 0), new Shape(3, 1));
         fillWithAllTypes(eu.standalonePort(eu.runner()), "copied:");
@@ -195,6 +220,11 @@ class CompareTest extends TwoSites {
         assertThat(named(compare(3, eu.address(), "--json"), "differing")).containsExactly("standalone-1/0 large value");
 
         eu.reply(port, "FLUSHALL");
+        eu.ask("HSET", "hash", "large", "x".repeat(2 << 20), "small", 1);
+        damage("HDEL", "hash", "small");
+        assertThat(named(compare(3, eu.address(), "--largest-mb", "1", "--json"), "differing")).containsExactly("0 hash value");
+
+        eu.ask("DEL", "hash");
         eu.ask("SET", "n".repeat(70_000), 1);
         assertThat(compare(1, eu.address()).out()).contains("the name is too long").hasSizeLessThan(1000);
     }
@@ -249,9 +279,71 @@ class CompareTest extends TwoSites {
         assertThat(compare(1, eu.address(), "--user", "partial", "-a", "secret").err()).contains("NOPERM", "all keys");
         compare(0, eu.address(), "--user", "reader", "-a", "secret");
 
+        assertThat(eu.askStandalone(eu.runner(), "COMPARE", "KEYS", "0-16383", 0)).contains("cluster support disabled");
+
         SimulatedServer replica = eu.servers().getLast();
         replica.kill(false);
         assertThat(compare(1, eu.address(), "--timeout", "2").out()).contains("not compared  slots 0-16383: node " + replica.address());
+    }
+
+    @Simulated
+    void aNodeWithoutTheCommandOfMarksGetsNone() {
+        start(SINGLE, List.of(), new Shape(1, 1), List.of("--rename-command", "GETDEL", ""));
+        granary("follow", eu.address(), us.address(), "--standby");
+        eu.ask("SET", "key", 1);
+        soon(() -> assertThat(us.ask("GET", "key")).isEqualTo("1"));
+
+        assertThat(compare(1, us.address()).err()).contains("needs the command GETDEL");
+        assertThat(compare(1, eu.address(), us.address()).err()).contains("node " + us.runner().address(), "needs the command GETDEL");
+
+        eu.ask("SET", "later", 1);
+        soon(() -> assertThat(us.servers()).allSatisfy(server -> assertThat(us.ask(server, "INFO", "keyspace")).contains("keys=2")));
+    }
+
+    @Simulated
+    void differencesAreNamedAlthoughTheReplicasHaveLeftSince() throws IOException {
+        start(new Shape(1, 2), SINGLE);
+        SimulatedServer primary = eu.runner();
+        List<SimulatedServer> replicas = eu.replicasOf(primary);
+        List<String> ids = replicas.stream().map(eu::id).toList();
+        damage("SET", "damaged", 1);
+        soon(() -> assertThat(eu.ask(replicas.getFirst(), "INFO", "keyspace")).contains("keys=1"));
+        // the run goes on while it misses a replica
+        replicas.getLast().kill(false);
+        FutureTask<Run> run = inBackground(primary.address(), "--json");
+        soon(() -> assertThat(eu.ask(replicas.getFirst(), "INFO", "commandstats")).contains("compare|digests"));
+        soon(() -> assertThat(eu.ask(replicas.getFirst(), "CLIENT", "LIST")).doesNotContain("cmd=compare"));
+
+        replicas.getFirst().kill(false);
+        ids.forEach(id -> eu.ask(primary, "CLUSTER", "FORGET", id));
+
+        assertThat(named(result(run), "differing")).containsExactly("0 damaged extra");
+    }
+
+    @Simulated
+    void theTimeoutLimitsOnlyTheLagOfACopy() {
+        start(SINGLE, SINGLE);
+        granary("follow", eu.address(), us.address(), "--standby");
+        eu.ask("RPUSH", Stream.concat(Stream.of("{a}list"), Stream.generate(() -> "1").limit(100_000)).toArray());
+        IntStream.range(0, 16).forEach(i -> eu.ask("COPY", "{a}list", "{a}list" + i));
+        soon(() -> assertThat(us.ask("EXISTS", "{a}list15")).isEqualTo("1"));
+        line.delayMs(40);
+        // the rests of the primary alone take longer
+        compare(0, eu.address(), us.address(), "--timeout", "0.3");
+
+        eu.ask(eu.runner(), "FLUSHALL");
+        fill(eu.runner().port(), "{a}", 4000);
+        soon(() -> assertThat(us.ask("EXISTS", "{a}3999")).isEqualTo("1"));
+        long batches = attemptsOfRun();
+        line.delayMs(3000);
+        assertThat(batches).isGreaterThan(1);
+        assertThat(attemptsOfRun()).as("only the first batch is repeated").isEqualTo(batches + 1);
+    }
+
+    private long attemptsOfRun() {
+        eu.ask(eu.runner(), "CONFIG", "RESETSTAT");
+        compare(0, eu.address(), us.address(), "--timeout", "4");
+        return Long.parseLong(eu.ask(eu.runner(), "INFO", "commandstats").replaceAll("(?s).*compare\\|expect:calls=(\\d+).*", "$1"));
     }
 
     @Simulated

@@ -124,6 +124,7 @@ public final class Comparisons implements NodeFeature {
 
     private void expect(NodeCall call) {
         requireUsable(call);
+        requireCommandOfMarks();
         Request request = call.request();
         if (request.count() % 2 != 0) {
             throw Errors.SYNTAX;
@@ -178,10 +179,19 @@ public final class Comparisons implements NodeFeature {
     }
 
     private void requireUsable(NodeCall call) {
-        if (!keyspace.clustered()) {
+        if (!keyspace.clustered() || call.caller().standalone()) {
             throw Errors.err("This instance has cluster support disabled");
         }
         requireRights(call, IntStream.of(0));
+    }
+
+    /** Without the command, the node could neither apply a mark nor load it from its append-only file. MARK needs EXPECT first. */
+    private void requireCommandOfMarks() {
+        try (BackgroundCommands commands = background.get()) {
+            if (commands.missing(List.of(Mark.COMMAND)) != null) {
+                throw Errors.err("COMPARE needs the command " + Mark.COMMAND + ", which rename-command has removed");
+            }
+        }
     }
 
     /** Names and digests tell of the data. */

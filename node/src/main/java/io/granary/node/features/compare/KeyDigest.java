@@ -3,6 +3,7 @@ package io.granary.node.features.compare;
 import io.granary.modules.DataTypes;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
+import io.granary.slots.hyperloglog.HyperLogLog;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.string.Xxh3;
@@ -22,9 +23,6 @@ final class KeyDigest implements ValueDigest {
 
     private static final int WORK_OF_KEY = 8;
     private static final int BYTES_OF_WORK = 256;
-    private static final MemorySegment HYPERLOGLOG = MemorySegment.ofArray(new byte[] {'H', 'Y', 'L', 'L'});
-    private static final int CACHED_COUNT = 8;
-    private static final int REGISTERS = 16;
 
     private final long largestBytes;
     private long inOrder;
@@ -55,10 +53,11 @@ final class KeyDigest implements ValueDigest {
         }
         inOrder = mix(store.notes().isBlessed(record) ? 1 : 0, store.notes().limitNumber(record));
         inAnyOrder = 0;
-        if (isHyperLogLog(store, record)) {
-            // PFCOUNT caches its result in the value, but not at each copy
-            ordered(store.memory(), store.valueOffset(record), CACHED_COUNT);
-            ordered(store.memory(), store.valueOffset(record) + REGISTERS, store.valueLength(record) - REGISTERS);
+        byte[] registers = store.isString(record)
+                ? HyperLogLog.registersOf(store.memory(), store.valueOffset(record), store.valueLength(record)) : null;
+        if (registers != null) {
+            // A copy may have another form, and lack the result that PFCOUNT caches. No plain string has an unordered element.
+            unordered(MemorySegment.ofArray(registers), 0, registers.length);
         } else {
             kind.digest(store, record, this);
             kind.digestRest(store, record, this);
@@ -66,9 +65,10 @@ final class KeyDigest implements ValueDigest {
         return Long.toHexString(mix(inOrder, inAnyOrder));
     }
 
-    private static boolean isHyperLogLog(SlotStore store, long record) {
-        return store.isString(record) && store.valueLength(record) >= REGISTERS
-                && store.memory().asSlice(store.valueOffset(record), HYPERLOGLOG.byteSize()).mismatch(HYPERLOGLOG) < 0;
+    /** Turns -0 into 0, because only some encodings keep this sign. */
+    @Override
+    public double canonical(double score) {
+        return score + 0.0;
     }
 
     @Override

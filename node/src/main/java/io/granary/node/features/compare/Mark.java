@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The point in the history of a slot at which a primary has digested some keys of a batch. In the log, it is a GETDEL of a key that does
  * not exist. Each server, file and standby takes this request as a write of the slot. It changes nothing and needs no memory, and its
- * event {@code keymiss} tells the node that it has run.
+ * event {@code keymiss} tells the node that it has run. A DEL would not do, because it has no event for a missing key.
  *
  * @param token names the batch
  * @param from the index of the first key in the batch

@@ -26,7 +26,7 @@ class ComparisonsTest {
             assertThat(client.cli("COMPARE", "MARK")).isEqualTo("OK");
 
             assertThat(client.ask("COMPARE", "DIGESTS").items()).map(Frame::text).containsExactly(
-                    "0 32503680000000 e73892d05eb9bfd5", "4 -1 8f516616585439b8", "3 -1 33d8dd59686be41d", "6 -1 1ed2cad1f13d370e", "");
+                    "0 32503680000000 e73892d05eb9bfd5", "4 -1 8f516616585439b8", "3 -1 33d8dd59686be41d", "6 -1 7fbaebdb5097fd40", "");
         }
     }
 }
