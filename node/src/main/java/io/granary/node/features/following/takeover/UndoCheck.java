@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The runner's own shard, in which the former runner has failed, need not answer: it ends the plan only after an owner of another shard
  * ({@code PlanChanges}), if there is one.
+ *
+ * <p>A node of release 0.2 cannot confirm. It could tell that it still follows, but would obey a late request of the former runner after
+ * the undo. So the check fails until this node is upgraded or removed.
  */
 final class UndoCheck {
 
