@@ -1,5 +1,6 @@
 package io.granary.tools.sites;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
@@ -11,6 +12,7 @@ import io.granary.tools.cluster.InfoText;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +26,8 @@ class RefillTest extends TwoSites {
     private static final int KEYS_OF_LARGE_SLOT = 2500;
     /** The slot of the tag {@code b}. It belongs to the first of up to four shards. */
     private static final int SLOT = Slot.of("b".getBytes(StandardCharsets.US_ASCII));
+    /** DUMP cannot compress it. */
+    private static final String PAGE = new SplittableRandom(1).ints(100_000, 'a', 'z').mapToObj(Character::toString).collect(joining());
 
     private void pair() {
         granary("follow", eu.address(), us.address(), "--standby");
@@ -90,6 +94,44 @@ class RefillTest extends TwoSites {
         assertThat(eu.ask("DEL", "{b}invoice")).isEqualTo("1");
         awaitComplete();
         assertThat(us.contents()).isEqualTo(eu.contents());
+    }
+
+    /** The queue is in the second database, so its new value comes after all new keys. */
+    private void pairWithLongQueue(Shape active, String backlog) {
+        start(active, new Shape(1, 0), "--save", "", "--repl-backlog-size", backlog, "--cluster-databases", "2",
+                "--notify-keyspace-events", "Kg");
+        IntStream.range(0, 160).forEach(_ -> inSecondDatabase(eu, "RPUSH", "{b}queue", PAGE));
+        pair();
+        assertThat(us.ask("CONFIG", "SET", "maxmemory", "20mb")).isEqualTo("OK");
+        line.cut();
+        line.reset();
+    }
+
+    private void replaceQueueWithPages() {
+        try (Connection client = eu.connect(eu.owner(SLOT).port()); Connection listener = us.connect(us.runner().port())) {
+            IntStream.range(0, 170).forEach(i -> client.ask("SET", "{b}page:" + i, PAGE));
+            client.ask("SELECT", "1");
+            assertThat(client.cli("LTRIM", "{b}queue", "0", "0")).isEqualTo("OK");
+            listener.ask("SUBSCRIBE", "__keyspace@1__:{b}queue");
+            line.heal();
+            awaitComplete();
+            assertThat(listener.frame().items().getLast().text()).as("the queue was never missing").isEqualTo("restore");
+        }
+        assertThat(us.contents()).isEqualTo(eu.contents());
+        assertThat(inSecondDatabase(us, "LLEN", "{b}queue")).isEqualTo("(integer) 1");
+    }
+
+    @Simulated
+    void aRefillEndsIfNewKeysNeedTheRoomOfAValueThatHasShrunk() {
+        pairWithLongQueue(new Shape(1, 0), "16kb");
+        replaceQueueWithPages();
+    }
+
+    @Simulated
+    void theCopyOfAMovedSlotEndsIfNewKeysNeedTheRoomOfAValueThatHasShrunk() {
+        pairWithLongQueue(new Shape(2, 0), "64mb");
+        eu.moveSlot(SLOT, eu.owner(Slot.COUNT - 1));
+        replaceQueueWithPages();
     }
 
     private static String inSecondDatabase(Site site, String... request) {

@@ -34,10 +34,13 @@ import java.util.stream.IntStream;
  * CLUSTER FOLLOWED BEGIN link copy           +OK. From then on the connection carries only what follows
  *
  * SELECT number                              the database of the next steps, as the upstream numbers them
- * CLUSTER FOLLOWED KEEP hashes               adds to the {@link KeptNames} of the next CLEAR. Since 0.4.0
+ * CLUSTER FOLLOWED KEEP slot count high low  begins the {@link KeptNames} of the next CLEAR, with the secret of their {@link NameHash}
+ * CLUSTER FOLLOWED NAMES hashes              adds to them
  * CLUSTER FOLLOWED CLEAR slot copy           deletes the other keys of a slot, unless this copy has done so before
  * CLUSTER FOLLOWED STEP slot copy previous position
  * one request, or MULTI ... EXEC             the changes of the step
+ * CLUSTER FOLLOWED SHRINK slot copy position
+ * one request, or MULTI ... EXEC             a later step of the snapshot. The owner only replaces the values that become smaller
  * CLUSTER FOLLOWED READ slot
  * one request                                only reads keys of the slot. The answer is its reply
  * </pre>
@@ -45,7 +48,7 @@ import java.util.stream.IntStream;
  * {@code copy} is the number of the copy of this slot. The <i>position</i> says where in the copy a step stands: it only grows.
  * {@code previous} is the position of the step before in the same slot, 0 for the first one. The owner answers with {@code :n}, the number
  * of steps and CLEARs that it and its replicas have done. At the first problem it answers with a {@link StepRefusal}, and takes nothing
- * more.
+ * more. KEEP, NAMES and SHRINK exist since 0.4.0. From a KEEP to the end of its CLEAR, the owner repeats its last number as a sign of life.
  */
 public final class FollowedCommand {
 

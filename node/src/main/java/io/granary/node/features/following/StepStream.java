@@ -19,6 +19,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import java.lang.foreign.MemorySegment;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,9 @@ final class StepStream implements AppliedStream, StreamReceiver {
 
     private static final int STEP_WORDS = 7;
     private static final int CLEAR_WORDS = 5;
-    private static final int KEEP_WORDS = 4;
+    private static final int SHRINK_WORDS = 6;
+    private static final int KEEP_WORDS = 7;
+    private static final int NAMES_WORDS = 4;
     private static final int READ_WORDS = 4;
 
     private final DispatchServices services;
@@ -59,6 +62,8 @@ final class StepStream implements AppliedStream, StreamReceiver {
     private boolean reads;
     /** Whether the unit is a transaction that has begun. */
     private boolean open;
+    /** Whether a KEEP has come, and its CLEAR has not ended. */
+    private boolean keeps;
     private long begunNanos;
     private boolean hasMore;
     private long done;
@@ -162,12 +167,19 @@ final class StepStream implements AppliedStream, StreamReceiver {
         if (request.is(2, "STEP") && request.count() == STEP_WORDS) {
             steps.begin(slot(), number(4), number(5), number(6));
             begun = true;
-        } else if (request.is(2, "KEEP") && request.count() == KEEP_WORDS && request.length(3) % Long.BYTES == 0) {
+        } else if (request.is(2, "SHRINK") && request.count() == SHRINK_WORDS) {
+            steps.beginToShrink(slot(), number(4), number(5));
+            begun = true;
+        } else if (request.is(2, "KEEP") && request.count() == KEEP_WORDS && number(4) >= 0 && number(4) <= KeptNames.COUNT_MAX) {
+            steps.keep(slot(), number(4), new NameHash(new UUID(number(5), number(6))));
+            keeps = true;
+        } else if (request.is(2, "NAMES") && request.count() == NAMES_WORDS && request.length(3) % Long.BYTES == 0) {
             steps.keep(request.bytes().asSlice(request.offset(3), request.length(3)));
         } else if (request.is(2, "CLEAR") && request.count() == CLEAR_WORDS) {
             if (!steps.clear(slot(), number(4), this::isLate)) {
                 return false;
             }
+            keeps = false;
             done++;
         } else if (request.is(2, "READ") && request.count() == READ_WORDS) {
             steps.begin(slot(), 0, 0, 0);
@@ -274,6 +286,10 @@ final class StepStream implements AppliedStream, StreamReceiver {
     public void readApplied() {
         commands.wakeReaders();
         announce.run();
+        if (keeps && refusal == null && !closed) {
+            // a large slot takes long, and the runner would begin again if this node were silent
+            answer(":" + acknowledged);
+        }
         acknowledge();
         services.activity().note();
     }

@@ -65,7 +65,7 @@ final class Steps {
     private boolean full;
 
     // the present CLEAR: the keys that it keeps, and where its scan continues
-    private final KeptNames kept = new KeptNames();
+    private @Nullable KeptNames kept;
     private int scannedDatabase;
     private long cursor;
 
@@ -78,6 +78,10 @@ final class Steps {
     private int arriving;
     /** Whether the unit has a request that may need memory. */
     private boolean grows;
+    /** Whether the step is a SHRINK. */
+    private boolean early;
+    /** In a SHRINK: whether the last RESTORE was applied. Then its BLESS and LIMIT are applied, too. */
+    private boolean shrunk;
     private @Nullable StepRefusal refusal;
     private boolean done;
 
@@ -125,14 +129,31 @@ final class Steps {
 
     // ---- CLEAR
 
-    /** The next CLEAR keeps the keys with these hashes. */
-    void keep(MemorySegment hashes) {
-        kept.add(hashes);
+    /** The next CLEAR keeps so many keys, whose hashes follow. A slot without keys needs no hashes. */
+    void keep(int ofKeys, long count, NameHash function) throws StepException {
+        forgetKept();
+        slot = ofKeys;
+        inSlot(() -> {
+            for (SlotStore store : keyspace.stores(slot)) {
+                if (kept == null && isOfTarget(store.database()) && !some(store).isEmpty()) {
+                    kept = new KeptNames(function, count);
+                }
+            }
+        });
+    }
+
+    void keep(MemorySegment hashes) throws StepException {
+        if (kept != null) {
+            kept.add(hashes);
+        }
     }
 
     /** Forgets the hashes, and frees their memory. */
     void forgetKept() {
-        kept.clear();
+        if (kept != null) {
+            kept.close();
+        }
+        kept = null;
         scannedDatabase = 0;
         cursor = 0;
     }
@@ -171,7 +192,7 @@ final class Steps {
             done = true;
         } else {
             // also before the last deletion, so that no step of an earlier copy comes in between
-            boolean more = kept.isEmpty() ? deleteSome(this::isOfTarget) : deleteSomeLeftovers();
+            boolean more = kept == null ? deleteSome(this::isOfTarget) : deleteSomeLeftovers(kept);
             if (!more || marker.copyNumber() < copyNumber) {
                 mark(more ? Marker.CLEARING : 0);
             }
@@ -180,12 +201,12 @@ final class Steps {
     }
 
     /** Checks the next keys of the slot, and deletes those that are not kept. Returns false if all were checked before. */
-    private boolean deleteSomeLeftovers() {
+    private boolean deleteSomeLeftovers(KeptNames names) {
         for (SlotStore store : keyspace.stores(slot)) {
             if (store.database() >= scannedDatabase && isOfTarget(store.database())) {
                 List<Long> found = new ArrayList<>();
                 cursor = store.table().scan(cursor, DELETED_AT_ONCE, record -> {
-                    if (isLeftover(store, record)) {
+                    if (isLeftover(store, record, names)) {
                         found.add(record);
                     }
                 });
@@ -199,12 +220,11 @@ final class Steps {
         return false;
     }
 
-    private boolean isLeftover(SlotStore store, long record) {
+    private boolean isLeftover(SlotStore store, long record, KeptNames names) {
         int atUpstream = standby ? numbers.inFile(store.database()) : numbers.forClients(store.database());
         long offset = store.keyOffset(record);
         int length = store.keyLength(record);
-        return !ReservedKeys.isOfFollowing(store.memory(), offset, length)
-                && !kept.contains(KeptNames.hash(copyNumber, atUpstream, store.memory(), offset, length));
+        return !ReservedKeys.isOfFollowing(store.memory(), offset, length) && !names.contains(atUpstream, store.memory(), offset, length);
     }
 
     private boolean isOfTarget(int database) {
@@ -253,6 +273,17 @@ final class Steps {
         position = newPosition;
         arriving = commands.database();
         grows = false;
+        early = false;
+    }
+
+    /**
+     * Begins a SHRINK: a step of a snapshot that comes before its turn, to make room. It only replaces the values that are larger than
+     * their payloads, also if the memory is full. The marker stays, so the same step follows in its turn.
+     */
+    void beginToShrink(int ofKeys, long newCopyNumber, long newPosition) {
+        begin(ofKeys, newCopyNumber, 0, newPosition);
+        early = true;
+        shrunk = false;
     }
 
     /**
@@ -331,7 +362,7 @@ final class Steps {
 
     /** Whether the memory allows the step. Otherwise this notes a refusal. */
     private boolean hasRoom() {
-        if (full && grows) {
+        if (full && grows && !early) {
             refusal = new Failed(Errors.OUT_OF_MEMORY.text());
         }
         return refusal == null;
@@ -344,6 +375,9 @@ final class Steps {
             } catch (StepException reason) {
                 refusal = new Failed(String.valueOf(reason.getMessage()));
             }
+            return;
+        }
+        if (early && !shrinks(command, request)) {
             return;
         }
         boolean whole = command.is(CommandFlag.WHOLE_KEYSPACE);
@@ -361,6 +395,15 @@ final class Steps {
         }
     }
 
+    private boolean shrinks(Command<NodeCall> command, Request request) {
+        if (command.name().equals("RESTORE")) {
+            SlotStore store = keyspace.store(commands.database(), slot);
+            long record = store.find(request.bytes(), request.offset(1), request.length(1));
+            shrunk = record != SlotStore.NONE && request.length(3) < store.memoryUsage(record);
+        }
+        return shrunk;
+    }
+
     /** RESTORE would keep what BLESS and LIMIT have set for the key of the former copy. */
     private void deleteIfNoted(Request restore) {
         SlotStore store = keyspace.store(commands.database(), slot);
@@ -372,7 +415,7 @@ final class Steps {
 
     /** Writes the marker after the changes of the unit. If a part of the unit is missing, the slot needs a new copy. */
     private void conclude() {
-        if (refusal == null) {
+        if (refusal == null && !early) {
             mark(position);
         }
         if (refusal != null && commands.hasChanged()) {

@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
+import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -102,6 +105,45 @@ final class FollowedStepsTest {
             assertThat(client.cli("GET", KEY)).isEqualTo("\"new\"");
         }
         end();
+    }
+
+    @Test
+    void anOwnerAnswersWhileItGetsTheNamesOfASlot() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(runner.wire().cli("CLUSTER", "FOLLOWED", "KEEP", "0", "2", "47", "11")).isEqualTo("(integer) 1");
+            assertThat(runner.wire().cli("CLUSTER", "FOLLOWED", "NAMES", "12345678")).isEqualTo("(integer) 1");
+        }
+        end();
+    }
+
+    @Test
+    void aStepBeforeItsTurnOnlyReplacesValuesThatBecomeSmaller() {
+        String large = "x".repeat(1000);
+        try (Runner runner = begin(follow(cluster))) {
+            step(runner, 0, 1, "MSET " + KEY + " " + large + " " + KEY + ":short 1");
+            assertThat(client.cli("CONFIG", "SET", "rdbcompression", "no")).isEqualTo("OK");
+            byte[] ofLarge = ((Frame.Bulk) client.ask("DUMP", KEY)).bytes();
+            byte[] ofShort = ((Frame.Bulk) client.ask("DUMP", KEY + ":short")).bytes();
+
+            shrink(runner, 1, KEY, ofShort);
+            assertThat(client.cli("STRLEN", KEY)).as("after a step that the slot has").isEqualTo("(integer) 1000");
+            shrink(runner, 2, KEY, ofShort);
+            shrink(runner, 2, KEY + ":short", ofLarge);
+            shrink(runner, 2, KEY + ":new", ofShort);
+
+            assertThat(client.cli("MGET", KEY, KEY + ":short", KEY + ":new")).isEqualTo("1) \"1\"\n2) \"1\"\n3) (nil)");
+            assertThat(step(runner, 2, 3, "DEL " + KEY)).isEqualTo("(error) GAP 0 1");
+        }
+        end();
+    }
+
+    private static void shrink(Runner runner, long position, String key, byte[] payload) {
+        runner.wire().send("CLUSTER FOLLOWED SHRINK 0 " + runner.copyNumber() + " " + position + "\r\n");
+        assertThat(runner.wire().ask(List.of(ascii("RESTORE"), ascii(key), ascii("0"), payload, ascii("REPLACE"))).isError()).isFalse();
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     @Test

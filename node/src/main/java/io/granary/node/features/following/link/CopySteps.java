@@ -12,6 +12,7 @@ import io.granary.node.features.following.StepRefusal.Rejected;
 import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.features.following.link.Place.Stage;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Brings one copy to the owners of the slots: deletes the keys that the snapshot lacks, then sends the snapshot, and then the log for as
  * long as it comes. After any failure it returns to the last place up to which the owners have everything. For one thread.
+ *
+ * <p>New keys may need the room of old values that the snapshot replaces later. So if an owner is full, the runner first sends the rest of
+ * the snapshot as SHRINK steps. Afterwards, no old value is much larger than its new one, and a snapshot that fits can end.
  */
 final class CopySteps {
 
@@ -46,6 +50,10 @@ final class CopySteps {
     private volatile @Nullable String problem;
     private long waitMs = RETRY_MS;
     private String logged = "";
+    /** Whether the last attempt has ended at an owner whose memory is full. */
+    private boolean lacksRoom;
+    /** Whether the owners have got the values that make room. */
+    private boolean shrunk;
 
     /**
      * @param start where the steps begin
@@ -87,8 +95,12 @@ final class CopySteps {
             try (Owners owners = connections.get()) {
                 send(progress.rewind(), owners);
             } catch (StepException refused) {
+                lacksRoom = refused.refusal().text().equals(Errors.OUT_OF_MEMORY.text());
+                // after any other failure, an owner may have lost these values
+                shrunk &= lacksRoom;
                 recover(refused.refusal());
             } catch (IOException reason) {
+                shrunk = false;
                 if (!copy.isClosed()) {
                     retry(String.valueOf(reason.getMessage()), RETRY_MS_MAX);
                 }
@@ -154,20 +166,24 @@ final class CopySteps {
         Place place = from;
         if (place.stage() == Stage.CLEAR) {
             dropMovedSlots();
+            boolean inPlace = services.refillsInPlace();
             for (int slot : progress.slots().toArray()) {
                 Outlet owner = owners.of(slot);
-                names.send(slot, owner);
+                if (inPlace) {
+                    names.send(slot, owner);
+                }
                 owner.clear(slot, progress.copyNumber(slot));
             }
             place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
             confirm(place, owners);
         }
         if (place.stage() == Stage.SNAPSHOT) {
-            try (SnapshotSteps steps = new SnapshotSteps(
-                    place, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
-                snapshot = steps;
-                place = steps.run(Objects.requireNonNull(copy.snapshot()));
+            if (lacksRoom && !shrunk && services.refillsInPlace()) {
+                sendSnapshot(place, true, owners);
+                owners.awaitAll();
+                shrunk = true;
             }
+            place = sendSnapshot(place, false, owners);
             confirm(place, owners);
         }
         dropMovedSlots();
@@ -195,6 +211,14 @@ final class CopySteps {
                     news.await(IDLE_MS);
                 }
             }
+        }
+    }
+
+    private Place sendSnapshot(Place from, boolean shrinks, Owners owners) throws IOException, CopyFailure {
+        try (SnapshotSteps steps = new SnapshotSteps(
+                from, shrinks, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
+            snapshot = shrinks ? snapshot : steps;
+            return steps.run(Objects.requireNonNull(copy.snapshot()));
         }
     }
 

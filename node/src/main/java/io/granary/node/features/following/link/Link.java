@@ -240,7 +240,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     /** Sends a copy to the owners, until it is closed. */
     private void send(Copy copy, Checkpoint first, RunnerStore stored) throws InterruptedException, IOException {
         moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
-        try (SnapshotNames names = new SnapshotNames(folder, copy.number())) {
+        try (SnapshotNames names = new SnapshotNames(folder)) {
             Checkpoint start = first.place().stage() == Stage.LOG ? first : awaitSnapshot(copy, first, names, stored);
             if (start == null) {
                 return;

@@ -79,6 +79,15 @@ public record LinkServices(
         return new RunnerStore(commands.get(), FollowPlan.CLUSTER_HOME);
     }
 
+    /**
+     * Whether a new copy may replace keys in place. A member before 0.4.0 may become an owner meanwhile, and would leave the LIMIT and
+     * BLESS of the old keys. An older owner that the bus has not heard yet refuses KEEP, and gets the steps again.
+     */
+    boolean refillsInPlace() {
+        Map<NodeId, Boolean> older = olderMembers.get();
+        return view.get().nodes().stream().noneMatch(node -> older.getOrDefault(node.id(), false));
+    }
+
     /** How many databases a target has. */
     int databases(Target target) {
         return target.isCluster() ? configuration.number("cluster-databases").intValue() : StandaloneDatabases.COUNT;

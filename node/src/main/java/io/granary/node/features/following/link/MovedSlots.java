@@ -204,7 +204,7 @@ final class MovedSlots {
     /** No checkpoint is made meanwhile, so none has only a part of the slot. */
     private void send(int slot, long copyNumber, UpstreamSlots upstream, Owners owners, Progress progress)
             throws IOException, CopyFailure, UpstreamFailure {
-        try (ReceivedSlot received = new ReceivedSlot(folder, copyNumber)) {
+        try (ReceivedSlot received = new ReceivedSlot(folder)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());
                 if ((module == null || !leftOut.hasType(module)) && !LeftOut.hasKey(MemorySegment.ofArray(value.key()), value.key().length)) {
@@ -213,10 +213,17 @@ final class MovedSlots {
             }
             received.flush();
             Outlet owner = owners.of(slot);
-            owner.keep(received.hashes());
+            boolean inPlace = services.refillsInPlace();
+            if (inPlace) {
+                received.sendNames(slot, owner);
+            }
             owner.clear(slot, copyNumber);
             progress.take(slot, copyNumber);
-            received.send(slot, owners, progress);
+            if (inPlace) {
+                // not only after a refusal: the next attempt begins with steps of the log, which a full owner refuses, too
+                received.send(slot, true, owners, progress);
+            }
+            received.send(slot, false, owners, progress);
         }
     }
 

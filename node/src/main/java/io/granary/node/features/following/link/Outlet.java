@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.features.following.NameHash;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
@@ -25,13 +26,14 @@ final class Outlet implements AutoCloseable {
     private static final int LINE_BYTES_MAX = 4096;
     private static final int NO_DATABASE = -1;
     private static final byte[] TYPE = {'T', 'Y', 'P', 'E'};
-    private static final byte[] KEEP = RequestWriter.beginning(4, "CLUSTER", "FOLLOWED", "KEEP");
+    private static final byte[] KEEP = RequestWriter.beginning(7, "CLUSTER", "FOLLOWED", "KEEP");
+    private static final byte[] NAMES = RequestWriter.beginning(4, "CLUSTER", "FOLLOWED", "NAMES");
+    private static final byte[] SHRINK = RequestWriter.beginning(6, "CLUSTER", "FOLLOWED", "SHRINK");
     private static final byte[] STEP = RequestWriter.beginning(7, "CLUSTER", "FOLLOWED", "STEP");
 
     private final ByteConnection connection;
     private final ByteBufAllocator allocator;
     private final Signal news;
-    private final boolean knowsKeep;
     private final RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(bytes, 0, bytes.byteSize()));
     private ByteBuf batch;
     private int database = NO_DATABASE;
@@ -46,12 +48,10 @@ final class Outlet implements AutoCloseable {
     /**
      * Takes over a connection that has begun a copy.
      *
-     * @param knowsKeep false for an owner before 0.4.0, which empties each slot
      * @param news is raised when steps are done, or the connection fails
      */
-    Outlet(ByteConnection connection, boolean knowsKeep, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
+    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
         this.connection = connection;
-        this.knowsKeep = knowsKeep;
         this.allocator = allocator;
         this.news = news;
         batch = allocator.directBuffer(BATCH_BYTES);
@@ -85,14 +85,21 @@ final class Outlet implements AutoCloseable {
 
     // ---- steps
 
-    /** Lets the next {@link #clear} keep the keys with the remaining hashes of a buffer. */
-    void keep(LongBuffer hashes) throws IOException {
-        if (knowsKeep && hashes.hasRemaining()) {
-            byte[] bytes = new byte[hashes.remaining() * Long.BYTES];
-            ByteBuffer.wrap(bytes).asLongBuffer().put(hashes);
-            write(KEEP);
-            writer.argument(bytes);
-        }
+    /** Lets the next {@link #clear} keep so many keys. Their hashes follow. */
+    void keep(int ofKeys, long count, NameHash function) throws IOException {
+        write(KEEP);
+        writer.argument(ofKeys);
+        writer.argument(count);
+        writer.argument(function.secret().getMostSignificantBits());
+        writer.argument(function.secret().getLeastSignificantBits());
+    }
+
+    /** Sends the remaining hashes of a buffer. */
+    void names(LongBuffer hashes) throws IOException {
+        byte[] bytes = new byte[hashes.remaining() * Long.BYTES];
+        ByteBuffer.wrap(bytes).asLongBuffer().put(hashes);
+        write(NAMES);
+        writer.argument(bytes);
     }
 
     /** Deletes the other keys of a slot, unless that was done for this copy before. */
@@ -104,16 +111,26 @@ final class Outlet implements AutoCloseable {
 
     /** Begins a step. The caller appends one unit. */
     void begin(int ofKeys, int inDatabase, long copyNumber, long previous, long position) throws IOException {
+        begin(STEP, ofKeys, inDatabase, copyNumber);
+        writer.argument(previous);
+        writer.argument(position);
+    }
+
+    /** Begins a step of a snapshot before its turn. The owner only takes the values that make room. */
+    void beginToShrink(int ofKeys, int inDatabase, long copyNumber, long position) throws IOException {
+        begin(SHRINK, ofKeys, inDatabase, copyNumber);
+        writer.argument(position);
+    }
+
+    private void begin(byte[] request, int ofKeys, int inDatabase, long copyNumber) throws IOException {
         slot = ofKeys;
         if (inDatabase != database) {
             write(RequestEncoder.encode("SELECT", Integer.toString(inDatabase)));
             database = inDatabase;
         }
-        write(STEP);
+        write(request);
         writer.argument(ofKeys);
         writer.argument(copyNumber);
-        writer.argument(previous);
-        writer.argument(position);
         sent++;
     }
 
@@ -155,7 +172,13 @@ final class Outlet implements AutoCloseable {
         if (batch.isReadable()) {
             ByteBuf full = batch;
             batch = allocator.directBuffer(BATCH_BYTES);
-            connection.send(full);
+            try {
+                connection.send(full);
+            } catch (IOException failure) {
+                // a refusal closes the connection, and the next attempt depends on its reason
+                check();
+                throw failure;
+            }
         }
     }
 

@@ -45,7 +45,6 @@ final class Owners implements AutoCloseable {
     private static final SlotTags TAGS = new SlotTags();
 
     private final Supplier<ClusterView> view;
-    private final Supplier<Map<NodeId, Boolean>> olderMembers;
     private final Dialling dialling;
     private final ByteBufAllocator allocator;
     private final Signal news;
@@ -56,7 +55,6 @@ final class Owners implements AutoCloseable {
     /** @param news is raised when owners answer */
     Owners(LinkServices services, Dialling dialling, Signal news) {
         view = services.view();
-        olderMembers = services.olderMembers();
         this.dialling = dialling;
         allocator = services.allocator().get();
         this.news = news;
@@ -68,9 +66,7 @@ final class Owners implements AutoCloseable {
         NodeView owner = owner(slot);
         Outlet known = outlets.get(owner.id());
         if (known == null) {
-            // an older owner that the bus has not heard yet refuses KEEP, and gets the steps again
-            boolean older = olderMembers.get().getOrDefault(owner.id(), false);
-            known = new Outlet(dialling.dial(owner), !older, allocator, news, threads);
+            known = new Outlet(dialling.dial(owner), allocator, news, threads);
             outlets.put(owner.id(), known);
         }
         known.check();

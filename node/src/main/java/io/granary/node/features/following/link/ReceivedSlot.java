@@ -1,6 +1,6 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.features.following.KeptNames;
+import io.granary.node.features.following.NameHash;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.packed.NativeBytes;
@@ -32,13 +32,12 @@ final class ReceivedSlot implements AutoCloseable {
     /** What is not written yet. */
     private final NativeBytes pending = new NativeBytes();
 
-    private final long copyNumber;
+    private final NameHash function = new NameHash();
     /** A slot that is copied alone has few keys. */
     private final LongStream.Builder hashes = LongStream.builder();
     private long requests;
 
-    ReceivedSlot(Folder folder, long copyNumber) throws IOException {
-        this.copyNumber = copyNumber;
+    ReceivedSlot(Folder folder) throws IOException {
         disk = folder.disk();
         file = folder.file(NAME);
         channel = disk.create(file);
@@ -46,7 +45,7 @@ final class ReceivedSlot implements AutoCloseable {
 
     void add(UpstreamSlots.Value value) throws IOException {
         MemorySegment key = MemorySegment.ofArray(value.key());
-        hashes.add(KeptNames.hash(copyNumber, value.database(), key, 0, key.byteSize()));
+        hashes.add(function.of(value.database(), key, 0, key.byteSize()));
         add(value.database(), out -> Requests.restore(out, key, value.payload(), value.expiryMs()));
         if (value.blessed()) {
             add(value.database(), out -> Requests.bless(out, key));
@@ -77,14 +76,20 @@ final class ReceivedSlot implements AutoCloseable {
         pending.clear();
     }
 
-    /** The hashes of all keys, for the {@link KeptNames} of the owner. Called once, after the last key. */
-    LongBuffer hashes() {
-        return LongBuffer.wrap(hashes.build().toArray());
+    /** Sends the hashes of all keys to the owner of the slot. Called once, after the last key. */
+    void sendNames(int slot, Outlet owner) throws IOException {
+        long[] all = hashes.build().toArray();
+        owner.keep(slot, all.length, function);
+        owner.names(LongBuffer.wrap(all));
     }
 
-    /** Sends all keys to the owner of the slot. */
-    void send(int slot, Owners owners, Progress progress) throws IOException {
-        try (ReadableByteChannel content = disk.open(file); SnapshotBatch batch = new SnapshotBatch()) {
+    /**
+     * Sends all keys to the owner of the slot.
+     *
+     * @param shrinks as for a {@link SnapshotBatch}
+     */
+    void send(int slot, boolean shrinks, Owners owners, Progress progress) throws IOException {
+        try (ReadableByteChannel content = disk.open(file); SnapshotBatch batch = new SnapshotBatch(shrinks)) {
             int database = 0;
             for (long i = 0; i < requests; i++) {
                 pending.clear();

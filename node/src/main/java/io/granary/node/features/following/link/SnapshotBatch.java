@@ -19,6 +19,12 @@ final class SnapshotBatch implements AutoCloseable {
     /** Where each request begins. After them stands the end of the last one. */
     private long[] starts = new long[1024];
     private int count;
+    private final boolean shrinks;
+
+    /** @param shrinks whether the steps come before their turn, only to make room. Then the position of a slot stays */
+    SnapshotBatch(boolean shrinks) {
+        this.shrinks = shrinks;
+    }
 
     /** The memory to which the caller appends the next request. */
     NativeBytes request(int slot) {
@@ -67,7 +73,12 @@ final class SnapshotBatch implements AutoCloseable {
             return;
         }
         Outlet owner = owners.of(slot);
-        owner.begin(slot, database, progress.copyNumber(slot), progress.previous(slot), position);
+        if (shrinks) {
+            owner.beginToShrink(slot, database, progress.copyNumber(slot), position);
+        } else {
+            owner.begin(slot, database, progress.copyNumber(slot), progress.previous(slot), position);
+            progress.sent(slot, position);
+        }
         if (to - from > 1) {
             owner.write(MULTI);
         }
@@ -78,7 +89,6 @@ final class SnapshotBatch implements AutoCloseable {
         if (to - from > 1) {
             owner.write(EXEC);
         }
-        progress.sent(slot, position);
     }
 
     @Override

@@ -1,11 +1,12 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.features.following.KeptNames;
+import io.granary.node.features.following.NameHash;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.Slot;
 import io.granary.slots.packed.NativeBytes;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.nio.file.Path;
@@ -13,7 +14,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hashes of the keys of a snapshot, by slot, from which each owner makes its {@link KeptNames}. A snapshot has its keys in any order,
+ * The hashes of the keys of a snapshot, by slot, from which each owner makes its {@code KeptNames}. A snapshot has its keys in any order,
  * and the heap must not grow with it. So each slot has one block in memory, and its full blocks form a chain in a file. For one thread.
  *
  * <pre>
@@ -27,17 +28,19 @@ final class SnapshotNames implements AutoCloseable {
 
     private final Disk disk;
     private final Path file;
-    private final long copyNumber;
+    private final NameHash function = new NameHash();
+    private final long[] counts = new long[Slot.COUNT];
     private final @Nullable ByteBuffer[] lastBlocks = new ByteBuffer[Slot.COUNT];
     /** Null as long as no block is full. */
     private Disk.@Nullable OpenFile channel;
+    /** The complete file; null until a block is read. */
+    private @Nullable MemorySegment content;
     private long fileBytes;
     private boolean closed;
 
-    SnapshotNames(Folder folder, long copyNumber) {
+    SnapshotNames(Folder folder) {
         disk = folder.disk();
         file = folder.file(NAME);
-        this.copyNumber = copyNumber;
     }
 
     void add(int slot, int database, NativeBytes key) throws IOException {
@@ -49,7 +52,8 @@ final class SnapshotNames implements AutoCloseable {
             write(block.flip());
             block.clear().putLong(fileBytes - BLOCK_BYTES);
         }
-        block.putLong(KeptNames.hash(copyNumber, database, key.segment(), 0, key.length()));
+        block.putLong(function.of(database, key.segment(), 0, key.length()));
+        counts[slot]++;
     }
 
     private void write(ByteBuffer block) throws IOException {
@@ -63,21 +67,24 @@ final class SnapshotNames implements AutoCloseable {
 
     /** Sends the hashes of a slot to its owner. */
     void send(int slot, Outlet owner) throws IOException {
+        owner.keep(slot, counts[slot], function);
         ByteBuffer last = lastBlocks[slot];
         LongBuffer block = last == null ? null : last.duplicate().flip().asLongBuffer();
         while (block != null) {
             long previous = block.get();
-            owner.keep(block);
+            owner.names(block);
             block = previous == NO_BLOCK ? null : read(previous);
         }
     }
 
     private LongBuffer read(long position) throws IOException {
-        byte[] block = disk.read(file, position, BLOCK_BYTES);
-        if (block.length < BLOCK_BYTES) {
+        if (content == null) {
+            content = disk.content(file);
+        }
+        if (content.byteSize() < fileBytes) {
             throw new EOFException(file + " has become shorter");
         }
-        return ByteBuffer.wrap(block).asLongBuffer();
+        return content.asSlice(position, BLOCK_BYTES).asByteBuffer().asLongBuffer();
     }
 
     /** Frees the blocks, and deletes the file. Further calls do nothing. */
@@ -86,6 +93,7 @@ final class SnapshotNames implements AutoCloseable {
         if (!closed) {
             closed = true;
             Arrays.fill(lastBlocks, null);
+            content = null;
             if (channel != null) {
                 channel.close();
                 disk.delete(file);

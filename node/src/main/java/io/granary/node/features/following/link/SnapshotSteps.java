@@ -34,7 +34,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private final Runnable beforeBatch;
     private final BooleanSupplier closed;
     private final long offset;
-    private final SnapshotBatch batch = new SnapshotBatch();
+    private final boolean shrinks;
+    private final SnapshotBatch batch;
     /** The batches up to this one were done before. */
     private final long done;
     private long batches;
@@ -44,12 +45,15 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private volatile long keys;
     /**
      * @param from the place from which the copy continues
+     * @param shrinks as for a {@link SnapshotBatch}
      * @param slots those that the copy had at its beginning
      * @param beforeBatch may take slots away from the link
      */
     SnapshotSteps(
-            Place from, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress,
-            Runnable beforeBatch, BooleanSupplier closed) {
+            Place from, boolean shrinks, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners,
+            Progress progress, Runnable beforeBatch, BooleanSupplier closed) {
+        this.shrinks = shrinks;
+        batch = new SnapshotBatch(shrinks);
         this.target = target;
         this.slots = slots;
         this.leftOut = leftOut;
@@ -146,7 +150,9 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         if (batches > done) {
             beforeBatch.run();
             batch.send(database, batches, owners, progress);
-            progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
+            if (!shrinks) {
+                progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
+            }
         } else {
             batch.forget();
         }
