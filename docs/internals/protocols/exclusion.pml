@@ -12,13 +12,20 @@
  * of P only where the protocol relies on that. The model leaves out further replicas, orders of an operator, a primary that loses its data,
  * and slot moves. When R counts again, the state is as at the beginning, so one exclusion is enough.
  *
- * Each of these macros drops a rule, and the checker must then find a loss:
+ * Each of these macros drops a rule, and the checker must then find a loss.
+ * The Java test below a macro fails if the Java code gets the same change.
  *   PRIMARY_DECIDES     P goes on alone after a timeout, or after a refused connection as in release 0.3
+ *                       WriteQuorumTest#aSilentReplicaCountsUntilAMajorityHasAnEpochWithoutIt
  *   EPOCH_IS_ENOUGH     P goes on alone as soon as it has its new epoch
+ *                       ExclusionTest#theSameMajorityOfFiveHasToAnswerTwice
  *   ANY_NEW_EPOCH       P goes on alone although it has named R in its new epoch
+ *                       WriteQuorumTest#aReplicaThatWasNamedInTheConfirmedEpochStillCounts
  *   ANSWER_BEFORE_SAVE  W confirms what it has not stored yet, as Redis would
+ *                       ExclusionTest#aVoterConfirmsAnEpochOnlyWhenItIsOnDisk
  *   VOTERS_TELL_LITTLE  before its vote, a voter does not tell the epochs of other primaries, as in release 0.2
+ *                       FinalDecisionTest#aNewVoterLearnsOfTheClaimFromItsVoters
  *   ONE_ROUND           P asks each question only once
+ *                       ExclusionTest#theSameMajorityOfFiveHasToAnswerTwice
  */
 
 #define P          0

@@ -11,12 +11,18 @@
  * An election and an exclusion are one step each, because exclusion.pml and voters.pml have the voters. The model leaves out the offsets of
  * different histories, and quorums that need only some of the counted replicas.
  *
- * Each of these macros brings back a rule of release 0.3, and the checker must then find a loss:
+ * Each of these macros brings back a rule of release 0.3, and the checker must then find a loss.
+ * The Java test below a macro fails if the Java code gets the same change.
  *   REFUSAL_EXCLUDES    a primary goes on without a replica that refuses, and asks no voter
+ *                       RefusedConnectionsTest#aPrimaryThatAllRejectAcknowledgesNoWriteAlone
  *   PRIMARY_GIVES_UP    a primary that has started again does not wait for a replica that refuses
+ *                       OlderFolderTest#aPrimaryWithoutDataWaitsForAMachineThatBoots
  *   CANDIDATE_GIVES_UP  a candidate does not wait for a sibling that refuses
+ *                       CompletenessTest#aReplicaWhoseHostRefusesConnectionsMayHaveMore
  *   FILES_ARE_TRUSTED   a primary serves at once after an orderly shutdown
+ *                       OlderFolderTest#aPrimaryFromASnapshotWaitsForItsAbsentReplica
  *   MEMORY_COUNTS       a write counts before it is on the disk of a replica
+ *                       QuorumOnDiskTest#aReplyWaitsForTheDiskOfTheReplicaAndNoLonger
  */
 
 #define ALL        7

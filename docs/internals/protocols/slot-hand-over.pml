@@ -13,12 +13,18 @@
  * - An election that ends after the grant has an epoch of at least E + 2.
  * It leaves out second failovers of a shard, elections of a claimer for a later epoch, failovers of V, and further moves of the slot.
  *
- * Each of these macros brings back a rule of release 0.2, and the checker must then find a violation:
+ * Each of these macros brings back a rule of release 0.2, and the checker must then find a violation.
+ * The Java test below a macro fails if the Java code gets the same change.
  *   SUCCESSOR_DOUBTS     a successor of T that has crashed leaves the slot to the source
+ *                        FinalDecisionTest#aSuccessorOfTheTargetThatHasCrashedKeepsTheSlots
  *   RESTART_HIDES_CLAIM  a node that starts with an open claim first sends messages without the slot
+ *                        FinalDecisionTest#aNodeThatStartsWithAnOpenClaimNamesItsSlotsInEachMessage
  *   VOTERS_TELL_LITTLE   before its vote, a voter tells only the slots of the candidate's primary
+ *                        FinalDecisionTest#aNewVoterLearnsOfTheClaimFromItsVoters
  *   LOSER_DELETES        a target that loses its claim deletes the keys before the source is sure
+ *                        FinalDecisionTest#aTargetThatLosesItsClaimKeepsTheKeysUntilTheSourcesSuccessorIsSure
  *   DEMOTION_IS_SILENT   a node ignores the slots that a replaced primary names for its successor
+ *                        SlotClaimsTest#aReplacedPrimaryTellsTheSlotsThatItsSuccessorHasWon
  */
 
 #define S          0

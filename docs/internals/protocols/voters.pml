@@ -7,10 +7,14 @@
  * A question and all its answers are one step, and any set of nodes may answer. The model leaves out failovers and overlapping questions,
  * which the other models have, and clocks. One change of the voters ends before the next begins.
  *
- * Each of these macros drops a rule, and the checker must then find a loss:
+ * Each of these macros drops a rule, and the checker must then find a loss.
+ * The Java test below a macro fails if the Java code gets the same change.
  *   NO_COMPARISON  an answer counts although the voter knows a later set of voters
+ *                  KnownOwnersTest#aPrimaryHasNoLeaseFromVotersThatHaveGivenTheirLastSlotsAway
  *   NO_PASSING_ON  a voter leaves before most remaining voters have stored what it knows
+ *                  KnownOwnersTest#aVoterLeavesOnlyWhenMostRemainingVotersHaveStoredWhatItKnows
  *   SHORT_RECALL   a node with an old file counts itself as one of the majority that it asks
+ *                  RecallTest#aNodeThatHasFoundItsFileOldWaitsForAMemberOfEachMajority
  */
 
 #define NODES      5

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record Spin(String model, Path folder) {
 
-    private static final Path MODELS = Path.of("../docs/internals/protocols");
+    static final Path MODELS = Path.of("../docs/internals/protocols");
     private static final long MINUTES_MAX = 20;
 
     /** Requires that no state of the model violates an assertion. */

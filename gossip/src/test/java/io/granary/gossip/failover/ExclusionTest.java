@@ -91,6 +91,28 @@ final class ExclusionTest {
         assertThat(primary.gossip.hindrances().exclusion()).contains("an earlier release");
     }
 
+    /** Here the subject is a voter. A crash after an earlier answer would let it vote for the excluded replica. */
+    @Test
+    void aVoterConfirmsAnEpochOnlyWhenItIsOnDisk() {
+        start(2);
+        primary.pass(600);
+        primary.savesAtOnce = false;
+        primary.outputs.clear();
+        Peer asker = voters.getFirst();
+        asker.configEpoch = EPOCH + 1;
+        asker.currentEpoch = EPOCH + 1;
+        asker.stamp = new BusHeader.Stamp(1, ++sequence, 0, 0, false, false, true);
+
+        asker.ping();
+        assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(pong -> pong.header().requireStamp().sure());
+
+        Output.Save save = primary.lastSave();
+        assertThat(save.synced()).isTrue();
+        assertThat(save.text()).containsPattern(asker.id.hex() + " .* " + asker.configEpoch + " connected");
+        primary.give(new Input.Saved(save.generation()));
+        assertThat(primary.sent(BusMessage.Heartbeat.class)).anyMatch(pong -> pong.header().requireStamp().sure());
+    }
+
     private void start(int others) {
         primary.ask(new OperatorRequest.SetConfigEpoch(EPOCH));
         primary.ask(new OperatorRequest.AddSlots(new int[] {0}));

@@ -243,6 +243,20 @@ final class SlotClaimsTest {
         assertEquals(b.id, owner(0));
     }
 
+    /** The successor has won a slot of a hand-over, and has not been heard since. */
+    @Test
+    void aReplacedPrimaryTellsTheSlotsThatItsSuccessorHasWon() {
+        claims(new Peer(subject, 'c'), 2, SlotSet.of(20, 21));
+        claims(a, 3, SlotSet.of(1));
+        b.primary = a.id;
+        claims(b, 3, SlotSet.of(1));
+
+        a.primary = b.id;
+        a.stamp = new BusHeader.Stamp(1, 1);
+        claims(a, 4, SlotSet.of(1, 20));
+        assertEquals(b.id, owner(20));
+    }
+
     @Test
     void aReplicasClaimIsItsPrimarysAndMovesNothing() {
         claims(a, 3, SlotSet.of(1));

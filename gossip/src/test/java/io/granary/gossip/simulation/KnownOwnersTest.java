@@ -71,6 +71,21 @@ final class KnownOwnersTest extends OnQuorumCluster {
         });
     }
 
+    /** The three nodes that confirm are a majority of the five former voters. Two of them remain, which is no majority of four. */
+    @Test
+    void aVoterLeavesOnlyWhenMostRemainingVotersHaveStoredWhatItKnows() {
+        start(5);
+        SimulatedNode target = node(3);
+        List<Integer> slots = slotsOf(node(2));
+        moves.begin(node(2), target, slots);
+        await(() -> target.view().isMine(slots.getFirst()));
+        separate(List.of(target), nodes(4, 5));
+        assertThat(simulation.runUntil(() -> HandOverKeepsWrites.serves(target, slots.getFirst()), NODE_TIMEOUT_MS)).isFalse();
+
+        simulation.network().heal();
+        await(() -> HandOverKeepsWrites.serves(target, slots.getFirst()));
+    }
+
     private void assertThatAnExclusionOutlasts(Consumer<SimulatedNode> departure) {
         start(5);
         separate(List.of(primary), nodes(4, 5));
