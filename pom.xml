@@ -54,36 +54,36 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <jackson.version>2.22.4</jackson.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <jackson3.version>3.1.10</jackson3.version>
     <re2j.version>1.8</re2j.version>
     <snowball.version>1.3.0.581.1</snowball.version>
     <commons-codec.version>1.23.0</commons-codec.version>
-    <spring-data-redis.version>4.2.0</spring-data-redis.version>
+    <spring-data-redis.version>4.2.1</spring-data-redis.version>
     <guava.version>33.8.0-jre</guava.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <uplot.version>1.6.30</uplot.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jedis.version>8.0.2</jedis.version>
-    <kubernetes-model.version>7.9.0</kubernetes-model.version>
+    <kubernetes-model.version>7.9.1</kubernetes-model.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <mariadb-client.version>3.5.3</mariadb-client.version>
+    <mariadb-client.version>3.5.11</mariadb-client.version>
     <mysql-connector.version>9.1.0</mysql-connector.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <selenium.version>4.53.0</selenium.version>
     <redisson.version>4.8.0</redisson.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring.version>7.1.0</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring.version>7.1.1</spring.version>
     <spring-session.version>4.2.0</spring-session.version>
 
     <jspecify.version>1.0.1</jspecify.version>
