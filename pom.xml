@@ -248,6 +248,7 @@
           <exclusion><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId></exclusion>
           <exclusion><groupId>com.google.guava</groupId><artifactId>listenablefuture</artifactId></exclusion>
           <exclusion><groupId>com.google.j2objc</groupId><artifactId>j2objc-annotations</artifactId></exclusion>
+          <exclusion><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></exclusion>
         </exclusions>
       </dependency>
       <dependency>
@@ -407,6 +408,14 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes><include>LICENSE</include></includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -480,10 +489,26 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.1</version>
+          <!-- Later versions write the Java that runs Maven into each manifest, also without the default entries. -->
+          <version>3.3.0</version>
           <configuration>
-            <archive><addMavenDescriptor>false</addMavenDescriptor></archive>
+            <archive>
+              <addMavenDescriptor>false</addMavenDescriptor>
+              <!-- They name the Java that runs Maven, so the jars would differ between machines. -->
+              <manifest><addDefaultEntries>false</addDefaultEntries></manifest>
+            </archive>
           </configuration>
+          <executions>
+            <execution>
+              <!-- Not for the jars of tests, which have the same packages. -->
+              <id>default-jar</id>
+              <configuration>
+                <archive>
+                  <manifestEntries><Automatic-Module-Name>io.granary.${project.artifactId}</Automatic-Module-Name></manifestEntries>
+                </archive>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -549,6 +574,37 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- A jar stores the modes of its files, which would otherwise depend on the umask of the checkout and of the build. -->
+      <id>file-modes</id>
+      <activation>
+        <file><exists>src/main/java</exists></file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>file-modes</id>
+                <phase>prepare-package</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <skip>false</skip>
+                  <executable>chmod</executable>
+                  <arguments>
+                    <argument>-R</argument>
+                    <argument>u=rwX,go=rX</argument>
+                    <argument>${project.build.outputDirectory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- ./mvnw verify -Psystem: real clusters under faults, and other programs. .ci/install installs them. -->
       <id>system</id>

@@ -20,6 +20,15 @@
         <include>THIRD-PARTY.md</include>
       </includes>
     </fileSet>
+    <!-- The licences of libraries whose jars have none. Those in "modules" also reach the jar of "testing". -->
+    <fileSet>
+      <directory>${maven.multiModuleProjectDirectory}/modules/src/main/resources/META-INF/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
+    <fileSet>
+      <directory>${maven.multiModuleProjectDirectory}/packages/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>
@@ -61,12 +70,22 @@
         <include>io.netty:netty-transport-native-*:*:osx-*</include>
         <include>io.netty:netty-tcnative-boringssl-static:*:linux-*</include>
       </includes>
-      <excludes>
-        <exclude>*:*:*:linux-riscv64:*</exclude>
-      </excludes>
       <unpack>true</unpack>
       <unpackOptions>
         <includes><include>META-INF/native/**</include></includes>
+      </unpackOptions>
+    </dependencySet>
+    <dependencySet>
+      <outputDirectory>licenses/${artifact.artifactId}</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <scope>runtime</scope>
+      <excludes><exclude>io.granary:*</exclude></excludes>
+      <unpack>true</unpack>
+      <unpackOptions>
+        <includes>
+          <include>**/*LICENSE*</include>
+          <include>**/*NOTICE*</include>
+        </includes>
       </unpackOptions>
     </dependencySet>
   </dependencySets>

@@ -94,11 +94,19 @@ class PackagesTest {
         return files;
     }
 
+    /** {@link ThirdPartyTest} checks these files in the distribution. */
+    private void assertThatItHasTheSbomAndTheLicences(Path home) throws IOException, InterruptedException {
+        for (String name : List.of("granary.cdx.json", "THIRD-PARTY.md", "LICENSE", "licenses", "runtime/legal", "runtime/release")) {
+            run("diff", "-r", TestDistribution.built().resolve(name), home.resolve(name));
+        }
+    }
+
     @Test
     void theArchiveRunsAClusterFromAReadOnlyFolder() throws Exception {
         run("tar", "-xzf", built("granary-*.tar.gz"), "--strip-components=1", "-C", installed);
         assertThat(List.of("README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "THIRD-PARTY.md", "ARCHITECTURE.md", "CONTRIBUTING.md",
                 "docs/operating/install.md")).allMatch(page -> Files.isReadable(installed.resolve(page)));
+        assertThatItHasTheSbomAndTheLicences(installed);
         assertThat(installed.resolve("lib/granary-server.aot")).as("the AOT cache; the log of the build says why it is missing").isNotEmptyFile();
         setPermissions("r-xr-xr-x");
         Map<Path, FileTime> before = installedFiles();
@@ -144,7 +152,7 @@ class PackagesTest {
         assertThat(run(dpkg, "--field", debianPackage, "Description")).contains("(commit " + Build.COMMIT + ")");
         run(dpkg, "--extract", debianPackage, installed);
         assertThat(installed.resolve("usr/share/doc/granary/copyright")).content().contains("/usr/lib/granary/THIRD-PARTY.md");
-        assertThat(installed.resolve("usr/lib/granary/THIRD-PARTY.md")).isNotEmptyFile();
+        assertThatItHasTheSbomAndTheLicences(installed.resolve("usr/lib/granary"));
         setPermissions("r-xr-xr-x");
 
         String packaged = Files.readString(installed.resolve("etc/granary/granary.conf"));
