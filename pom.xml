@@ -621,7 +621,7 @@
     </profile>
     <profile>
       <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not name, and NullAway those of them
-           in src/main. A warning fails the build. -->
+           in src/main. A warning fails the build, and so does a line of these classes with more than 140 columns. -->
       <id>checks</id>
       <properties>
         <errorprone>-Xplugin:ErrorProne
@@ -708,6 +708,35 @@
                 <goals><goal>read-project-properties</goal></goals>
                 <configuration>
                   <files><file>${maven.multiModuleProjectDirectory}/.mvn/released.properties</file></files>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- One run for all modules. It parses no Java, so the plugin's own version of Checkstyle is enough. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <version>3.6.0</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>line-length</id>
+                <phase>process-sources</phase>
+                <goals><goal>check</goal></goals>
+                <configuration>
+                  <sourceDirectories><sourceDirectory>${project.basedir}</sourceDirectory></sourceDirectories>
+                  <includes>*/src/*/java*/**/*.java</includes>
+                  <includeResources>false</includeResources>
+                  <includeTestResources>false</includeTestResources>
+                  <propertyExpansion>released=${released.classes}</propertyExpansion>
+                  <checkstyleRules>
+                    <module name="Checker">
+                      <module name="BeforeExecutionExclusionFileFilter">
+                        <property name="fileNamePattern" value=".java.(?:${released}).java"/>
+                      </module>
+                      <module name="LineLength"><property name="max" value="140"/></module>
+                    </module>
+                  </checkstyleRules>
                 </configuration>
               </execution>
             </executions>
