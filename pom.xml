@@ -54,36 +54,36 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <jackson.version>2.22.4</jackson.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <jackson3.version>3.1.10</jackson3.version>
     <re2j.version>1.8</re2j.version>
     <snowball.version>1.3.0.581.1</snowball.version>
     <commons-codec.version>1.23.0</commons-codec.version>
-    <spring-data-redis.version>4.2.0</spring-data-redis.version>
+    <spring-data-redis.version>4.2.1</spring-data-redis.version>
     <guava.version>33.8.0-jre</guava.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <uplot.version>1.6.30</uplot.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jedis.version>8.0.2</jedis.version>
-    <kubernetes-model.version>7.9.0</kubernetes-model.version>
+    <kubernetes-model.version>7.9.1</kubernetes-model.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <mariadb-client.version>3.5.3</mariadb-client.version>
+    <mariadb-client.version>3.5.11</mariadb-client.version>
     <mysql-connector.version>9.1.0</mysql-connector.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <selenium.version>4.53.0</selenium.version>
     <redisson.version>4.8.0</redisson.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring.version>7.1.0</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring.version>7.1.1</spring.version>
     <spring-session.version>4.2.0</spring-session.version>
 
     <jspecify.version>1.0.1</jspecify.version>
@@ -248,6 +248,7 @@
           <exclusion><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId></exclusion>
           <exclusion><groupId>com.google.guava</groupId><artifactId>listenablefuture</artifactId></exclusion>
           <exclusion><groupId>com.google.j2objc</groupId><artifactId>j2objc-annotations</artifactId></exclusion>
+          <exclusion><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></exclusion>
         </exclusions>
       </dependency>
       <dependency>
@@ -407,6 +408,14 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes><include>LICENSE</include></includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -480,10 +489,26 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.1</version>
+          <!-- Later versions write the Java that runs Maven into each manifest, also without the default entries. -->
+          <version>3.3.0</version>
           <configuration>
-            <archive><addMavenDescriptor>false</addMavenDescriptor></archive>
+            <archive>
+              <addMavenDescriptor>false</addMavenDescriptor>
+              <!-- They name the Java that runs Maven, so the jars would differ between machines. -->
+              <manifest><addDefaultEntries>false</addDefaultEntries></manifest>
+            </archive>
           </configuration>
+          <executions>
+            <execution>
+              <!-- Not for the jars of tests, which have the same packages. -->
+              <id>default-jar</id>
+              <configuration>
+                <archive>
+                  <manifestEntries><Automatic-Module-Name>io.granary.${project.artifactId}</Automatic-Module-Name></manifestEntries>
+                </archive>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -550,6 +575,37 @@
 
   <profiles>
     <profile>
+      <!-- A jar stores the modes of its files, which would otherwise depend on the umask of the checkout and of the build. -->
+      <id>file-modes</id>
+      <activation>
+        <file><exists>src/main/java</exists></file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>file-modes</id>
+                <phase>prepare-package</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <skip>false</skip>
+                  <executable>chmod</executable>
+                  <arguments>
+                    <argument>-R</argument>
+                    <argument>u=rwX,go=rX</argument>
+                    <argument>${project.build.outputDirectory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- ./mvnw verify -Psystem: real clusters under faults, and other programs. .ci/install installs them. -->
       <id>system</id>
       <properties>
@@ -565,7 +621,7 @@
     </profile>
     <profile>
       <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not name, and NullAway those of them
-           in src/main. A warning fails the build. -->
+           in src/main. A warning fails the build, and so does a line of these classes with more than 140 columns. -->
       <id>checks</id>
       <properties>
         <errorprone>-Xplugin:ErrorProne
@@ -652,6 +708,35 @@
                 <goals><goal>read-project-properties</goal></goals>
                 <configuration>
                   <files><file>${maven.multiModuleProjectDirectory}/.mvn/released.properties</file></files>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- One run for all modules. It parses no Java, so the plugin's own version of Checkstyle is enough. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <version>3.6.0</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>line-length</id>
+                <phase>process-sources</phase>
+                <goals><goal>check</goal></goals>
+                <configuration>
+                  <sourceDirectories><sourceDirectory>${project.basedir}</sourceDirectory></sourceDirectories>
+                  <includes>*/src/*/java*/**/*.java</includes>
+                  <includeResources>false</includeResources>
+                  <includeTestResources>false</includeTestResources>
+                  <propertyExpansion>released=${released.classes}</propertyExpansion>
+                  <checkstyleRules>
+                    <module name="Checker">
+                      <module name="BeforeExecutionExclusionFileFilter">
+                        <property name="fileNamePattern" value=".java.(?:${released}).java"/>
+                      </module>
+                      <module name="LineLength"><property name="max" value="140"/></module>
+                    </module>
+                  </checkstyleRules>
                 </configuration>
               </execution>
             </executions>
