@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The positions of the switch {@code cluster-promise}, the weakest first. */
+/** The values of {@code cluster-promise}, the weakest first. */
 public enum Promise {
 
     /** Each node has the directives that its operator gave it. */

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * What a cluster promises now. The measure is the strongest setting of any node, whether it comes from the switch or from directives.
+ * What a cluster promises now. The measure is the strongest setting of any node, from {@code cluster-promise} or another directive.
  * A node that does not answer counts as no copy.
  */
 public final class ClusterPromise {
@@ -149,7 +149,7 @@ public final class ClusterPromise {
     }
 
     /**
-     * Requires that primaries can take slots over without breaking the promise of the switch.
+     * Requires that primaries can take slots over without breaking the promise.
      *
      * @param warning is told of each one that has no replica
      */
@@ -166,7 +166,7 @@ public final class ClusterPromise {
         }
     }
 
-    /** Why the switch would make a primary refuse all writes if it had only these replicas; empty if it would not. */
+    /** Why the promise would make a primary refuse all writes if it had only these replicas; empty if it would not. */
     Optional<String> refusedWrites(NodeReport primary, List<NodeReport> replicas) {
         return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary)) ? Optional.empty()
                 : Optional.of("with the promise zones, " + primary.address() + " takes no write without a replica in another availability-zone. "

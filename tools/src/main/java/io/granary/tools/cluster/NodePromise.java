@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * What one node promises, from the section {@code Promise} of its INFO.
  *
- * @param position the position of the cluster's switch, as this node knows it
+ * @param position the value of {@code cluster-promise}, as this node knows it
  * @param saved whether the node has this position on its disk
  * @param quorum the value of {@code cluster-write-quorum}
  */

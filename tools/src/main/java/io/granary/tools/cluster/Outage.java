@@ -77,7 +77,7 @@ final class Outage {
                 survey.primaries().size() >= VOTERS_LEAST ? rebalance() : Remedy.own(startWithout("a primary") + advice.addPrimary()));
     }
 
-    /** The switch may forbid to give slots to a primary without a replica. */
+    /** The promise may forbid to give slots to a primary without a replica. */
     private Remedy rebalance() {
         ClusterPromise promise = new ClusterPromise(survey);
         return survey.primaries().stream().filter(primary -> promise.refusedWrites(primary, survey.replicasOf(primary)).isPresent())

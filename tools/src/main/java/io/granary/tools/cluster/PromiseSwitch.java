@@ -31,7 +31,7 @@ public final class PromiseSwitch {
     }
 
     /**
-     * Turns the switch to {@link Promise#ON} or {@link Promise#ZONES}. The primaries get their quorum first: see {@link Promise#PREPARING}.
+     * Sets the promise to {@link Promise#ON} or {@link Promise#ZONES}. The primaries get their quorum first: see {@link Promise#PREPARING}.
      *
      * @return the cluster afterwards
      */
@@ -56,13 +56,13 @@ public final class PromiseSwitch {
     }
 
     /**
-     * Turns the switch off, also in a cluster with problems. Nodes that do not answer follow when they return.
+     * Turns the promise off, also in a cluster with problems. Nodes that do not answer follow when they return.
      *
      * @return the nodes that have answered, afterwards
      */
     public Survey turnOff() throws IOException {
         if (ClusterPromise.of(before).isEmpty()) {
-            throw new IOException("no node of this cluster has the switch, which came with Granary 0.3");
+            throw new IOException("no node of this cluster knows cluster-promise, which came with Granary 0.3");
         }
         return turn(Promise.OFF);
     }

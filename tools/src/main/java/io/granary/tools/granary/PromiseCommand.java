@@ -42,9 +42,9 @@ final class PromiseCommand implements Callable<Integer> {
         ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF ? change.turnOff() : change.turnOn(wanted))
                 .orElseThrow(() -> new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on"));
         survey.reports().stream().filter(node -> !node.reachable())
-                .forEach(node -> screen.warn(node.address() + " does not answer; it follows the switch when it returns"));
+                .forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));
         if (wanted == Promise.OFF) {
-            screen.say("The switch is off, and each node has its own directives again");
+            screen.say("The promise is off, and each node has its own directives again");
         }
         screen.say(promise);
         promise.shortfalls().stream().skip(1).forEach(shortfall -> screen.say("  " + shortfall));
