@@ -152,7 +152,8 @@ class ArchitectureTest {
     @Test
     void theCoreKnowsOnlyTheListsOfTheModules() {
         check(noClasses().that(resideInAPackage("io.granary.node..").and(not(inNode("features.*")))).should().dependOnClassesThat(
-                resideInAPackage("io.granary.modules..").and(not(belongToAnyOf(DataTypes.class, DataCommands.class, LoadPartsCommand.class)))));
+                resideInAPackage("io.granary.modules..")
+                        .and(not(belongToAnyOf(DataTypes.class, DataCommands.class, LoadPartsCommand.class)))));
     }
 
     @Test

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * be elected. If there is none, no write is acknowledged. So the loss of one zone loses no acknowledged write.
  *
  * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. This primary asks for a config epoch in which it has
- * not named the replica ({@link #silentEpoch}), and tells a set without the replica in that epoch. The earlier sets end when the voters have
- * stored the epoch ({@link #epochConfirmed}; see {@code failover.Exclusion}). The replica counts again once it is in sync.
+ * not named the replica ({@link #silentEpoch}), and tells a set without the replica in that epoch. The earlier sets end when the voters
+ * have stored the epoch ({@link #epochConfirmed}; see {@code failover.Exclusion}). The replica counts again once it is in sync.
  */
 public final class WriteQuorum {
 
@@ -281,8 +281,8 @@ public final class WriteQuorum {
 
     /**
      * Writes the counted replicas into the log if they have changed and enough replicas know the previous change. A new primary first
-     * waits until each replica that it began with is connected or no longer counts. The first set of an epoch that {@code excludes} replicas
-     * waits for neither, because these replicas may never answer.
+     * waits until each replica that it began with is connected or no longer counts. The first set of an epoch that {@code excludes}
+     * replicas waits for neither, because these replicas may never answer.
      */
     private void tell(ClusterView view, List<Follower> followers, boolean excludes) {
         long epoch = view.myself().configEpoch();

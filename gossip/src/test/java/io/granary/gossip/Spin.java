@@ -46,7 +46,8 @@ public record Spin(String model, Path folder) {
         command.addAll(options);
         command.addAll(List.of(arguments));
         Path output = folder.resolve("output");
-        Process process = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        Process process = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true)
+                .redirectOutput(output.toFile()).start();
         try {
             assertThat(process.waitFor(MINUTES_MAX, TimeUnit.MINUTES)).as("%s ends", program).isTrue();
         } finally {

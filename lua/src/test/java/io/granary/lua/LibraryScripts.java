@@ -22,7 +22,8 @@ final class LibraryScripts {
     private static final String[] STRINGS = {"''", "'a'", "'12'", "'a\\0b'", "'\\255\\128'", "'\"/\\\\\\n'", "('x'):rep(40)", "'key'"};
     private static final String[] OTHERS = {"nil", "true", "false", "cjson.null", "hex"};
 
-    private static final String[] JSON = {"{", "}", "[", "]", ",", ":", "\"a\"", "\"b\\\\n\"", "\"\\\\u00e9\"", "\"\\\\ud83d\\\\ude00\"", "1",
+    private static final String[] JSON = {"{", "}", "[", "]", ",", ":", "\"a\"", "\"b\\\\n\"", "\"\\\\u00e9\"",
+            "\"\\\\ud83d\\\\ude00\"", "1",
         "-2.5e3", "true", "false", "null", " ", "01", "nan", "0x1f", "\"", "\\\\", "\\0", "x", "-", "1e"};
     private static final String[] OPTIONS = {"b", "B", "h", "H", "l", "L", "i", "I", "i1", "I3", "i7", "i8", "f", "d", "s", "c", "c0", "c2",
         "x", " ", "<", ">", "!", "!2", "!4", "T"};

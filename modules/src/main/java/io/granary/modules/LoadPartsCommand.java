@@ -79,8 +79,8 @@ public final class LoadPartsCommand {
     }
 
     /**
-     * Removes the rest of a list whose parts are damaged. The command cannot be refused any more, because the list has lost elements that the
-     * log contains. The error ends the move, or makes a replica ask for a full sync.
+     * Removes the rest of a list whose parts are damaged. The command cannot be refused any more, because the list has lost elements that
+     * the log contains. The error ends the move, or makes a replica ask for a full sync.
      */
     private static void discard(SlotCall call, CommandException damaged) {
         call.store().remove(call.find(call.store(), 1), call.hash(1));

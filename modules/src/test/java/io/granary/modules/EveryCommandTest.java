@@ -173,7 +173,8 @@ class EveryCommandTest {
     private static Stream<String> growth(Group type) {
         return switch (type) {
             case STRING -> Stream.of("SETRANGE string 20000 x");
-            case BITMAP -> Stream.of("BITFIELD bitmap " + many("SET i64 #000 6148914691236517205 SET i64 #500 -1"), "SETBIT bitmap 900000 1");
+            case BITMAP -> Stream.of("BITFIELD bitmap " + many("SET i64 #000 6148914691236517205 SET i64 #500 -1"),
+                    "SETBIT bitmap 900000 1");
             case HYPERLOGLOG -> Stream.of("PFDEBUG TODENSE hyperloglog");
             case HASH -> Stream.of("HSET hash " + many("f# ~"));
             case LIST -> Stream.of("RPUSH list " + many("#~"));

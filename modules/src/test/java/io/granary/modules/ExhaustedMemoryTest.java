@@ -86,7 +86,9 @@ class ExhaustedMemoryTest {
         }
     }
 
-    /** Runs a change during a snapshot, and then another one for which only some pages are free. Returns the last reply if it is an error. */
+    /**
+     * Runs a change during a snapshot, and then another one for which only some pages are free. Returns the last reply if it is an error.
+     */
     private static String askWithLittleMemory(InProcess server, String before, int pages, String command) {
         SnapshotWalk snapshot = server.keyspace().snapshot(SlotSet.ALL, (_, _, _, _) -> { });
         snapshot.begin(() -> { });
@@ -280,7 +282,8 @@ class ExhaustedMemoryTest {
             String reply = "OOM";
             for (int pages = 0; reply.startsWith("OOM"); pages++) {
                 String value = " [\"" + "y".repeat(PAGE_BYTES) + pages + "\"]";
-                reply = askWithLittleMemory(primary, "SET other x", pages, "JSON.MSET j $.a" + value + " k $.a" + value + " l $..a" + value);
+                reply = askWithLittleMemory(primary, "SET other x", pages,
+                        "JSON.MSET j $.a" + value + " k $.a" + value + " l $..a" + value);
                 repeatOn(replica, primary);
                 List<Frame> documents = primary.ask("JSON.MGET j k l $.a").items();
                 assertThat(replica.ask("JSON.MGET j k l $.a").items()).as("%d pages", pages).isEqualTo(documents);

@@ -41,8 +41,8 @@ class NewTypeTest {
         String source = Files.readString(SOURCE).replaceFirst("\"\\);\n", "\"), BLOCK(" + ValueType.values().length + ", \"block\");\n");
         Path copy = Files.writeString(folder.resolve("ValueType.java"), source);
         Path slots = Path.of(ValueType.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp", slots.toString(), "-d", folder.toString(),
-                copy.toString())).isZero();
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp", slots.toString(),
+                "-d", folder.toString(), copy.toString())).isZero();
 
         new Overlay(folder).loadClass(Blocks.class.getName()).asSubclass(Runnable.class).getConstructor().newInstance().run();
     }
@@ -160,7 +160,8 @@ class NewTypeTest {
                 return loaded;
             }
             String file = name.replace('.', '/') + ".class";
-            try (InputStream in = Files.exists(folder.resolve(file)) ? Files.newInputStream(folder.resolve(file)) : getResourceAsStream(file)) {
+            try (InputStream in = Files.exists(folder.resolve(file))
+                    ? Files.newInputStream(folder.resolve(file)) : getResourceAsStream(file)) {
                 byte[] bytes = in.readAllBytes();
                 return defineClass(name, bytes, 0, bytes.length);
             } catch (IOException e) {

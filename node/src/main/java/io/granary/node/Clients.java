@@ -24,8 +24,8 @@ record Clients(
         Keyspace keyspace = storage.keyspace();
         AccessControl access = new AccessControl(base.configuration(), table, base.log());
         ClientRegistry registry = new ClientRegistry(
-                new ClientLimits(base.configuration(), base.condition().processMemory()), access.users(), keyspace, base.clock(), base.faults(),
-                base.log());
+                new ClientLimits(base.configuration(), base.condition().processMemory()), access.users(), keyspace, base.clock(),
+                base.faults(), base.log());
         access.users().listen(new UserConnections(registry));
         storage.memoryGuard().countClients(registry::bufferBytes);
         ServedChannels channels = new ServedChannels(

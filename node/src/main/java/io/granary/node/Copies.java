@@ -82,7 +82,8 @@ record Copies(
         Saves saves = persistence.saves();
         long offset = replication.offset();
         long cuts = saves.cuts();
-        return () -> appendOnlyFile.hasNothingOlder(offset) && (saves.hasNothingOlder(cuts) || appendOnlyFile.enabled() && !saves.hasPoints());
+        return () -> appendOnlyFile.hasNothingOlder(offset)
+                && (saves.hasNothingOlder(cuts) || appendOnlyFile.enabled() && !saves.hasPoints());
     }
 
     /** Slots have moved to this shard. An append-only file has their keys already. */

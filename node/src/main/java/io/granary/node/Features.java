@@ -74,9 +74,10 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 session -> repeats(base, clients, node, session),
                 session -> node.loops().dispatcher(session.channel().eventLoop()).announceChanges());
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
-                peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), copies.appendOnlyFile()::makeDurable,
-                peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(),
-                node::services, peers.agreement().travelling(), () -> peers.cluster().olderMembers()),
+                peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(),
+                copies.appendOnlyFile()::makeDurable, peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(),
+                base.log(), following, storage.history(), node::services, peers.agreement().travelling(),
+                () -> peers.cluster().olderMembers()),
                 copies.replicas(), clients.registry(), base.surroundings().disk());
     }
 

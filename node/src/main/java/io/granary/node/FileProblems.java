@@ -79,7 +79,8 @@ final class FileProblems implements ProblemSource {
     }
 
     private void failed(ProblemReport report, ProblemCode code, boolean refusesWrites, String cause) {
-        report.addForOwnSlots(refusesWrites && !condition.replica() ? Problem.of(code, Effect.NO_WRITES, "refuses writes, because it " + cause)
+        report.addForOwnSlots(refusesWrites && !condition.replica()
+                ? Problem.of(code, Effect.NO_WRITES, "refuses writes, because it " + cause)
                 : Problem.of(code, Effect.AT_RISK, cause));
     }
 }

@@ -124,7 +124,8 @@ public final class Node implements Server {
                 base.random()::split, base.threads());
 
         List<StandaloneEntrance> entrances = eachStandaloneServer(server -> new StandaloneEntrance(
-                server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(), configuration));
+                server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(),
+                configuration));
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
         ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));

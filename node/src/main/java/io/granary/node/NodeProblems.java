@@ -24,7 +24,8 @@ final class NodeProblems {
     private final Problems problems;
 
     /** @param standalonePorts how many standalone servers have a port here at present */
-    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, IntSupplier standalonePorts) {
+    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone,
+            IntSupplier standalonePorts) {
         Foundation base = node.base();
         logins = new PeerLogins(node, standalonePorts);
         ReplicationProblems replication = new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate);

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether other nodes would accept a new connection of this node. Open links hide a wrong password or certificate until the
- * next failover or restart. So this node logs in to the other nodes of its shard, and to the owners of its standalone servers or else to one
- * other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then less and less often.
- * If one of these peers refuses a connection of another part of this node, that counts at once.
+ * next failover or restart. So this node logs in to the other nodes of its shard, and to the owners of its standalone servers or else to
+ * one other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then less and less
+ * often. If one of these peers refuses a connection of another part of this node, that counts at once.
  */
 final class PeerLogins implements ProblemSource {
 
@@ -119,7 +119,8 @@ final class PeerLogins implements ProblemSource {
 
     private void tick() {
         Secrets now = secrets();
-        Map<String, Peer> present = peers().stream().collect(Collectors.toMap(Peer::address, peer -> peer, (first, _) -> first, LinkedHashMap::new));
+        Map<String, Peer> present = peers().stream()
+                .collect(Collectors.toMap(Peer::address, peer -> peer, (first, _) -> first, LinkedHashMap::new));
         if (!now.equals(tried)) {
             pauseS = 1;
             waitedS = 0;
@@ -129,7 +130,8 @@ final class PeerLogins implements ProblemSource {
         tried = now;
         chosen = present;
         refusals.keySet().retainAll(present.keySet());
-        if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL)) && !present.isEmpty()) {
+        if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
+                && !present.isEmpty()) {
             waitedS = 0;
             pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
             due.addAll(present.keySet());

@@ -112,7 +112,8 @@ final class ProcessProblems implements ProblemSource {
                     .fact("all-commands", delays.pausesAll() ? 1 : 0));
         }
         if (delays.paused(PausePurpose.SHUTDOWN)) {
-            report.addForOwnSlots(Problem.of(ProblemCode.SHUTTING_DOWN, effect, delayed + ", and shuts down when its replicas have all data"));
+            report.addForOwnSlots(Problem.of(ProblemCode.SHUTTING_DOWN, effect,
+                    delayed + ", and shuts down when its replicas have all data"));
         }
         if (delays.paused(PausePurpose.FAILOVER)) {
             report.ifLasting().addForOwnSlots(

@@ -111,7 +111,8 @@ final class ReplicationProblems implements ProblemSource {
 
     /** Without a connected replica, no part of the log is confirmed, however old it is. */
     private boolean isAnySlotConfirmed() {
-        return history.active() ? IntStream.range(0, Slot.COUNT).anyMatch(slot -> gate.isSafe(history.endOf(slot))) : !gate.awaitsFirstReplica();
+        return history.active() ? IntStream.range(0, Slot.COUNT).anyMatch(slot -> gate.isSafe(history.endOf(slot)))
+                : !gate.awaitsFirstReplica();
     }
 
     private void slow(ProblemReport report, String replica, long waitingBytes) {

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param sourceVersion the highest version of a change for a source that the data or the log have had
  */
 record Storage(
-        NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Propagation propagation, MemoryGuard memoryGuard,
-        ActiveDefrag defrag, PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
+        NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Propagation propagation,
+        MemoryGuard memoryGuard, ActiveDefrag defrag, PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
 
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
     private static final int STRIPES = 1024;
@@ -50,7 +50,8 @@ record Storage(
         KeyHash hash = new KeyHash(base.random().nextLong(), base.random().nextLong(), base.random().nextLong());
         boolean clustered = configuration.flag("cluster-enabled").value();
         NativeMemory memory = NativeMemory.reserve(
-                reservedBytes(configuration), configuration.flag("disable-thp").value() ? MemoryOptions.SMALL_PAGES : MemoryOptions.DEFAULT);
+                reservedBytes(configuration), configuration.flag("disable-thp").value()
+                        ? MemoryOptions.SMALL_PAGES : MemoryOptions.DEFAULT);
         int databases = clustered
                 ? DatabaseNumbers.countInCluster(configuration.number("cluster-databases").intValue())
                 : configuration.number("databases").intValue();
@@ -72,8 +73,8 @@ record Storage(
 
     /**
      * The size of the reserved address space. Unused address space costs no memory. It holds the data, a second copy of them during a full
-     * sync, and the losses by fragmentation. A small region has denser tables, so a node gets one if that is enough. A large region has room
-     * for each {@code maxmemory} that the machine allows.
+     * sync, and the losses by fragmentation. A small region has denser tables, so a node gets one if that is enough. A large region has
+     * room for each {@code maxmemory} that the machine allows.
      */
     private static long reservedBytes(Configuration configuration) {
         long limit = Math.min(configuration.number("maxmemory").value(), NativeMemory.BYTES_MAX);

@@ -30,7 +30,8 @@ public record RdbOrigin(
     public static final String ANCESTORS = "granary-former-ids";
 
     /** The origin of data without changes for sources, imports and slots. */
-    public RdbOrigin(String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase) {
+    public RdbOrigin(String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication,
+            boolean aofBase) {
         this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of(), "");
     }
 
@@ -40,7 +41,8 @@ public record RdbOrigin(
      * @param id the replication ID, 40 hexadecimal digits
      * @param offset the offset of the last byte that the data include
      * @param database the database that the log has selected at this offset, by its number in an RDB
-     * @param ancestors the former IDs of the history, each with the first offset that it does not cover: {@code ID=1001,ID=52}; empty for none
+     * @param ancestors the former IDs of the history, each with the first offset that it does not cover: {@code ID=1001,ID=52}; empty for
+     *     none
      */
     public record ReplicationPoint(String id, long offset, int database, String ancestors) {
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The connections to one web service.
  *
- * <p>Over TLS, all requests share one HTTP/2 connection. If the service moves to another host, this connection may stay silent for ever, and
- * Java's client keeps it as long as there are requests. So a request that gets no answer lets the next ones begin with new connections,
+ * <p>Over TLS, all requests share one HTTP/2 connection. If the service moves to another host, this connection may stay silent for ever,
+ * and Java's client keeps it as long as there are requests. So a request that gets no answer lets the next ones begin with new connections,
  * unless the service has answered another request meanwhile.
  */
 final class HttpConnections implements AutoCloseable {

@@ -24,7 +24,8 @@ final class HttpBackendTest {
 
     private static Backend open(int port, String timeout) throws SourceSyntaxException {
         return Backends.open(SourceDefinition.of(
-                List.of("s", "s:*", "http://127.0.0.1:" + port + "/{1}", "write", "behind", "timeout", timeout), Map.of()), Path.of("none"));
+                List.of("s", "s:*", "http://127.0.0.1:" + port + "/{1}", "write", "behind", "timeout", timeout), Map.of()),
+                Path.of("none"));
     }
 
     private static SourceKey key(String part) {

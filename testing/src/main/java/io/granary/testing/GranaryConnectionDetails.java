@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
 
 /**
- * Connects an application with Spring Boot 4 to a {@link TestCluster}. A test with {@link GranaryTest} has such a bean. If a test starts the
- * cluster itself, this bean replaces the properties {@code spring.data.redis.*}:
+ * Connects an application with Spring Boot 4 to a {@link TestCluster}. A test with {@link GranaryTest} has such a bean. If a test starts
+ * the cluster itself, this bean replaces the properties {@code spring.data.redis.*}:
  *
  * <pre>{@code
  * @Bean

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>Methods and constructors may have parameters of these types: {@link TestCluster}, {@link java.net.InetSocketAddress} for the
  * address of one node, and {@link java.net.URI} for the same address as {@code redis://127.0.0.1:port}.
  *
- * <p>If the class has a Spring context, the cluster belongs to the context: it is a bean, Spring Boot connects the application to it, and all
- * classes that share the context use it.
+ * <p>If the class has a Spring context, the cluster belongs to the context: it is a bean, Spring Boot connects the application to it, and
+ * all classes that share the context use it.
  */
 @Documented
 @Inherited

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link GranaryConnectionDetails} for Spring Boot 3, where the interface has another name. This module is compiled with Spring Boot 4, so the
- * interface is implemented at run time.
+ * {@link GranaryConnectionDetails} for Spring Boot 3, where the interface has another name. This module is compiled with Spring Boot 4, so
+ * the interface is implemented at run time.
  */
 final class SpringBoot3Details {
 
@@ -25,7 +25,8 @@ final class SpringBoot3Details {
             Class<?> node = Class.forName(TYPE + "$Node");
             List<Object> nodes = new ArrayList<>();
             for (InetSocketAddress address : cluster.addresses()) {
-                nodes.add(node.getConstructor(String.class, int.class).newInstance(address.getAddress().getHostAddress(), address.getPort()));
+                nodes.add(node.getConstructor(String.class, int.class)
+                        .newInstance(address.getAddress().getHostAddress(), address.getPort()));
             }
             Map<String, @Nullable Object> details = new HashMap<>();
             details.put("getCluster", implement(Class.forName(TYPE + "$Cluster"), Map.of("getNodes", nodes)));

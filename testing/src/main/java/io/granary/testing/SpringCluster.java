@@ -13,8 +13,8 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.util.ClassUtils;
 
 /**
- * The cluster of a Spring context: a bean, and another one that connects Spring Boot to it. The cluster ends with the context. Spring uses the
- * same context for all test classes that want the same, so they share the cluster, too. Beans of the test go before these.
+ * The cluster of a Spring context: a bean, and another one that connects Spring Boot to it. The cluster ends with the context. Spring uses
+ * the same context for all test classes that want the same, so they share the cluster, too. Beans of the test go before these.
  */
 record SpringCluster(int primaries, int replicasEach, List<String> directives) implements ContextCustomizer {
 

@@ -52,7 +52,8 @@ class MonitoringTest {
     void prometheusFollowsAClusterThroughASlotMoveAFailoverAndAFullDisk(@TempDir Path folder) throws IOException, InterruptedException {
         String rules = Files.readString(FILES.resolve("alerts.yml"));
         String hastyRules = rules.replaceAll("(?m)^( +for:) .*$", "$1 1s").replaceAll("\\[\\d+[mh]]", "[4s]");
-        try (TestCluster cluster = TestCluster.start(3, 1, "--appendonly", "yes", "--maxmemory", "100mb", "--repl-diskless-sync-delay", "0")) {
+        try (TestCluster cluster = TestCluster.start(3, 1, "--appendonly", "yes", "--maxmemory", "100mb",
+                "--repl-diskless-sync-delay", "0")) {
             cluster.nodes().forEach(this::openMetricsPort);
             try (Prometheus prometheus = new Prometheus(folder, targets.values(), hastyRules)) {
                 SOON.untilAsserted(() -> assertThat(prometheus.now("up == 1")).hasSize(targets.size()));
@@ -90,7 +91,8 @@ class MonitoringTest {
         cluster.kill(victim);
 
         List<String> expected = new ArrayList<>(List.of(alert("NodeDown", victim, ""), alert("PrimaryWithoutReplica", heir, "")));
-        cluster.nodes().stream().filter(EmbeddedNode::isRunning).forEach(node -> expected.add(alert("NodeAtRisk", node, "node-unreachable")));
+        cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+                .forEach(node -> expected.add(alert("NodeAtRisk", node, "node-unreachable")));
         SOON.untilAsserted(() -> assertThat(firing(prometheus)).containsExactlyInAnyOrderElementsOf(expected));
 
         cluster.restart(victim);

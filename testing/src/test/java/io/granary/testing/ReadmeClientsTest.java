@@ -83,7 +83,8 @@ class ReadmeClientsTest {
 
     @Test
     void springBoot(TestCluster cluster) throws IOException {
-        assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/RedisConfiguration.java"))).endsWith(lines("spring-class", cluster));
+        assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/RedisConfiguration.java")))
+                .endsWith(lines("spring-class", cluster));
         Properties properties = new Properties();
         properties.load(new StringReader(lines("spring", cluster)));
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
@@ -169,7 +170,8 @@ class ReadmeClientsTest {
         }
     }
 
-    private void runAndKill(TestCluster cluster, EmbeddedNode victim, String program, Path interpreter) throws IOException, InterruptedException {
+    private void runAndKill(TestCluster cluster, EmbeddedNode victim, String program, Path interpreter) throws IOException,
+            InterruptedException {
         Path file = Files.writeString(folder.resolve("program"), program);
         Path errors = folder.resolve("errors");
         ProcessBuilder builder = new ProcessBuilder(interpreter.toString(), file.toString()).redirectError(errors.toFile());

@@ -12,6 +12,7 @@ class RedisConfiguration {
     /** Otherwise requests that wait for a failed node keep waiting after a replica has taken its slots. */
     @Bean
     LettuceClientOptionsBuilderCustomizer leaveOutFailedNodes() {
-        return options -> ((ClusterClientOptions.Builder) options).nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty());
+        return options -> ((ClusterClientOptions.Builder) options)
+                .nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty());
     }
 }

@@ -16,7 +16,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.resps.LibraryInfo;
 
 /** Users, functions and settings that are changed on two nodes while the network between them is cut. */
-@GranaryTest(primaries = 3, replicasEach = 0, directives = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"})
+@GranaryTest(primaries = 3, replicasEach = 0,
+        directives = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"})
 @Tag("system")
 class SharedStateTest {
 

@@ -150,7 +150,8 @@ public final class Election {
             state.notice("My primary has got slots or an epoch that I have not asked for: the election begins anew");
             begin(primary);
         }
-        // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does not matter.
+        // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does
+        // not matter.
         boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.order() == FailoverOrder.FORCED;
         if (candidacy == null && mayBegin && (isOrdered() || !hasSuccessor(primary) && isComplete(primary) && isFresh(primary))) {
             begin(primary);
@@ -163,7 +164,8 @@ public final class Election {
     /** Why this replica has not replaced its failed primary; empty if its primary has not failed, or leads again by itself. */
     public String hindrance() {
         Node primary = state.myself.primary;
-        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || primary.isBackWithNoLessThan(state.myself.offset)) {
+        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0
+                || primary.isBackWithNoLessThan(state.myself.offset)) {
             return "";
         }
         if (!isWanted(primary)) {
@@ -285,7 +287,9 @@ public final class Election {
         return own.isOrdered() || counted && state.nowMs >= turnMs(own) && unresolved.canBeWon();
     }
 
-    /** When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it. */
+    /**
+     * When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it.
+     */
     private long turnMs(Candidacy own) {
         long siblingsMs = rank.delayMs();
         long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * ElectionRank.RANK_MS);

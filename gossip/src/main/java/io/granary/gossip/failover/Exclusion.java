@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * HigherEpoch}), and does not name the replica in it. When a majority has that epoch on disk, each election has a voter that knows it. The
  * replica then either is refused, or learns that it does not count. The voters store nothing but the epoch.
  *
- * <p>A VOTER'S SUCCESSOR learns the epoch from its own voters. Only nodes with {@link BusHeader#TELLS_ALL_OWNERS} pass it on, and in a large
- * cluster only those with {@link BusHeader#COMPARES_OWNERS}. While any other node is a member, only a refused connection leads to
+ * <p>A VOTER'S SUCCESSOR learns the epoch from its own voters. Only nodes with {@link BusHeader#TELLS_ALL_OWNERS} pass it on, and in a
+ * large cluster only those with {@link BusHeader#COMPARES_OWNERS}. While any other node is a member, only a refused connection leads to
  * an exclusion.
  */
 final class Exclusion {

@@ -127,7 +127,8 @@ public final class OwnRole {
 
     /**
      * A replica that is not in step yet, and a primary that is behind, tell less than each node of their shard that has a later history.
-     * Their own offset may be higher, with writes that the shard has given up. To be called after every input, before an election may begin.
+     * Their own offset may be higher, with writes that the shard has given up. To be called after every input, before an election may
+     * begin.
      */
     public void yieldToLaterHistories() {
         Node me = state.myself;

@@ -19,10 +19,10 @@ import java.util.function.Predicate;
  * <p>What a majority has confirmed in this way survives every crash. The question carries this node's current epoch. So a
  * node that has answered votes only in later epochs, and refuses any candidate that claims the same slots in an older one.
  *
- * <p>THE SAME MAJORITY ANSWERS TWICE, so that all its members were voters at one moment. Otherwise a voter could confirm, and be replaced by
- * a replica that knows nothing of the question. The voters of that replica call the old voter contested only until it follows its successor.
- * If they confirmed after that, this node would count the old answer with theirs. One round is enough if this node or the old voter takes
- * part in each such election, as among four voters.
+ * <p>THE SAME MAJORITY ANSWERS TWICE, so that all its members were voters at one moment. Otherwise a voter could confirm, and be replaced
+ * by a replica that knows nothing of the question. The voters of that replica call the old voter contested only until it follows its
+ * successor. If they confirmed after that, this node would count the old answer with theirs. One round is enough if this node or the old
+ * voter takes part in each such election, as among four voters.
  *
  * <p>A redis-server or Valkey node does not know the question. Its answer to a later ping counts instead.
  */

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A voter has one vote in an epoch, and gives none in an epoch that is over. So elections that begin at the same moment split the
  * votes. But an election need not wait for the result of the one before: it only has to take the next epoch, and reach the voters later.
  *
- * <p>So the shards take turns, in a ring that is ordered by the IDs of the failed primaries. Every node gets every request for votes. When a
- * shard has asked, the next one in the ring asks at once. A turn then takes one write to the disk and one message. A shard that has lost
+ * <p>So the shards take turns, in a ring that is ordered by the IDs of the failed primaries. Every node gets every request for votes. When
+ * a shard has asked, the next one in the ring asks at once. A turn then takes one write to the disk and one message. A shard that has lost
  * its election, or whose failure became known late, has its turn in the next round. A shard that does not use its turn delays the others by
  * {@link #TURN_MS}. The order affects only the speed: no rule of the voters depends on it.
  */
@@ -81,7 +81,9 @@ final class ShardTurns {
         return !replica.isFailing() && !replica.is(NodeFlag.NOFAILOVER);
     }
 
-    /** Whether an ID comes after {@code start} and before {@code end} in the ring. Without a start, the ring begins with the smallest ID. */
+    /**
+     * Whether an ID comes after {@code start} and before {@code end} in the ring. Without a start, the ring begins with the smallest ID.
+     */
     private static boolean isBetween(@Nullable NodeId start, NodeId id, NodeId end) {
         boolean afterStart = start == null || id.compareTo(start) > 0;
         boolean beforeEnd = id.compareTo(end) < 0;

@@ -45,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  * may lack a replica, so it also waits for the answers of a majority, which name the nodes of its shard. The folder may even be older than
  * the promise. So no primary lets its replicas sync before these answers, and it is behind as soon as it hears a node with the promise.
  *
- * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a write
- * quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an operator can
- * decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
+ * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a
+ * write quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an
+ * operator can decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
  */
 public final class StepDown {
 
@@ -202,8 +202,8 @@ public final class StepDown {
             serve();
         } else if (!awaited.isEmpty() && state.nowMs - complainedMs >= COMPLAINT_MS) {
             complainedMs = state.nowMs;
-            state.warning("Still waiting for node " + awaited.getFirst() + ", which may have more data. If it is lost for good, remove it with"
-                    + " CLUSTER FORGET");
+            state.warning("Still waiting for node " + awaited.getFirst()
+                    + ", which may have more data. If it is lost for good, remove it with CLUSTER FORGET");
         }
     }
 

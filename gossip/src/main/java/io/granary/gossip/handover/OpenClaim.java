@@ -190,7 +190,8 @@ final class OpenClaim {
     }
 
     /**
-     * See {@link OwnHandOver#abstains}. Two voters may get further ones without this: each majority of up to four nodes includes one of them.
+     * See {@link OwnHandOver#abstains}. Two voters may get further ones without this: each majority of up to four nodes includes one of
+     * them.
      */
     boolean changesVotersUnheard() {
         return changesVoters() && voters().size() >= (removesVoter() ? 2 : 3) && (mustPassOn() || !isStoredByMajority(activeVoters()));

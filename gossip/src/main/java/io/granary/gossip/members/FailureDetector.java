@@ -267,7 +267,8 @@ public final class FailureDetector {
      * against itself, since a small cluster may have no other voter. That report expires like any other.
      */
     private void failIfAgreed(Node node) {
-        boolean reportsItself = node.behind && node.isVoter() && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * VALIDITY;
+        boolean reportsItself = node.behind && node.isVoter()
+                && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * VALIDITY;
         int needed = state.quorum() - (state.myself.isVoter() ? 1 : 0) - (reportsItself ? 1 : 0);
         // This runs for each report, so the reports are checked one by one only if there may be enough.
         if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed) {

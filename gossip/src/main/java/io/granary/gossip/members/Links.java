@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * switch comes back, hundreds of nodes must not dial each other in the same moment. A sign of life from the peer ends the
  * delay.
  *
- * <p>The host of an overloaded or stopped process still accepts connections. Each one that is given up remains in its queue, and is work that
- * the process has to do before it can answer. So until the peer answers, each new connection is kept twice as long as the one before.
+ * <p>The host of an overloaded or stopped process still accepts connections. Each one that is given up remains in its queue, and is work
+ * that the process has to do before it can answer. So until the peer answers, each new connection is kept twice as long as the one before.
  * If the peer connects meanwhile, it runs again, and the older connection may be broken. It is then replaced early, but never twice in a
  * row: two overloaded nodes would otherwise answer each connection of the other with a new one.
  */
@@ -208,7 +208,8 @@ public final class Links {
 
     /**
      * The peer of an inbound link has said who it is. The newest connection of a peer counts; an older one is a leftover.
-     * Returns false if this link is the leftover, and was closed: a process that has many connections to catch up with reads them in any order.
+     * Returns false if this link is the leftover, and was closed: a process that has many connections to catch up with reads them in any
+     * order.
      */
     public boolean identify(Link link, Node node) {
         if (link.node == node) {

@@ -42,7 +42,9 @@ public final class RollCall {
         }
     }
 
-    /** Joins the roll call of another voter. Its message is a pong without a ping, about one node that has not answered and does not fail. */
+    /**
+     * Joins the roll call of another voter. Its message is a pong without a ping, about one node that has not answered and does not fail.
+     */
     public void heard(Link link, BusMessage.Heartbeat heartbeat) {
         if (link.inbound && heartbeat.type() == MessageType.PONG && heartbeat.gossip().size() == 1 && mayBegin()) {
             GossipEntry entry = heartbeat.gossip().getFirst();

@@ -59,8 +59,8 @@ public final class OwnerComparison {
     }
 
     /**
-     * If the claim of this node changes the set of voters, tells a voter that has confirmed it the owners that the voter has missed. Returns
-     * whether the confirmation counts. It does only if the voter had stored all these owners.
+     * If the claim of this node changes the set of voters, tells a voter that has confirmed it the owners that the voter has missed.
+     * Returns whether the confirmation counts. It does only if the voter had stored all these owners.
      */
     public boolean informConfirmer(Link link, BusMessage.Heartbeat confirmation) {
         PingExtension.KnownClaims claims = confirmation.extension(PingExtension.KnownClaims.class);

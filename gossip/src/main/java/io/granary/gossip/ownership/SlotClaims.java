@@ -316,7 +316,8 @@ public final class SlotClaims {
             state.becomes(node, NodeFlag.REPLICA);
             state.changedDurably();
             if (successor != null && header.stamp() != null && !claimed.isEmpty()) {
-                // This message ends the contest of the node. So this node must also learn whether the successor has won slots of a hand-over.
+                // This message ends the contest of the node. So this node must also learn whether the successor has won slots of a
+                // hand-over.
                 claimed(successor, epoch, claimed, null);
             }
         } else if (!node.isReplica()) {

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 /**
  * How two nodes find out which owners of slots only one of them knows, without sending their tables to each other.
  *
- * <p>THE DANGER. Each node counts a majority among the voters that it knows. If it has missed two changes of that set, its majority may have
- * no member in common with that of another node. And a decision that a majority has stored is forgotten when these voters leave, unless
- * the remaining and the new voters learn it.
+ * <p>THE DANGER. Each node counts a majority among the voters that it knows. If it has missed two changes of that set, its majority may
+ * have no member in common with that of another node. And a decision that a majority has stored is forgotten when these voters leave,
+ * unless the remaining and the new voters learn it.
  *
  * <p>THE RULE. A question to a voter has a digest of the shards that vote. If the voter knows other shards, it neither promises nor
  * confirms. The node then asks again, with a fingerprint of each claim that it knows. The voter sends an UPDATE for each other claim before

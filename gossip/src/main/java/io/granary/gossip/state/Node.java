@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What this node knows about one node of the cluster, which may be this node itself, and what several parts of the state machine
- * use. What only one part uses is in that part. All times are the state machine's, in milliseconds. In the comments, "this node" runs the code, and "the node" is the one described.
+ * use. What only one part uses is in that part. All times are the state machine's, in milliseconds. In the comments, "this node" runs the
+ * code, and "the node" is the one described.
  */
 public final class Node {
 

@@ -110,7 +110,8 @@ public final class RemoteGrants {
         SlotSet slots = SlotSet.EMPTY;
         for (SlotGrant grant : state.abandoned().isEmpty() ? List.<SlotGrant>of() : all().toList()) {
             for (Node owner : state.ownersOf(grant.slots())) {
-                if (isOf(grant.holder(), owner.shard()) && !owner.shard().equals(claimer.shard()) && !isOf(grant.target(), claimer.shard())) {
+                if (isOf(grant.holder(), owner.shard()) && !owner.shard().equals(claimer.shard())
+                        && !isOf(grant.target(), claimer.shard())) {
                     slots = slots.plus(grant.slots().and(owner.slots()));
                 }
             }

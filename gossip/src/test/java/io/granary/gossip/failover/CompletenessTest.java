@@ -273,7 +273,8 @@ final class CompletenessTest {
         assertEquals("12:" + "a".repeat(40) + "," + "d".repeat(40) + ":w1,w2", counted.text());
         assertEquals(counted, CountedReplicas.parse(counted.text()));
         assertEquals(new CountedReplicas(0, Set.of(), Set.of()), CountedReplicas.parse("0::"));
-        for (String wrong : List.of("*", "", "::", "x::", "1", "1:", "1:abc:", "1::a b", "1::a,", "1:::", "1234567890123456789::", "-1::")) {
+        for (String wrong : List.of("*", "", "::", "x::", "1", "1:", "1:abc:", "1::a b", "1::a,", "1:::",
+                "1234567890123456789::", "-1::")) {
             assertNull(CountedReplicas.parse(wrong), wrong);
         }
     }

@@ -162,7 +162,8 @@ final class FinalDecisionTest extends GrantedSlots {
         assertNull(claim(target, source));
         String next = "cd".repeat(20);
         long nextEpoch = Long.parseLong(third.ask(new OperatorRequest.PrepareClaim(next, SLOTS, target.id())));
-        assertEquals("ERR the slots are between two owners", target.ask(new OperatorRequest.GrantSlots(next, SLOTS, third.id(), nextEpoch)));
+        assertEquals("ERR the slots are between two owners",
+                target.ask(new OperatorRequest.GrantSlots(next, SLOTS, third.id(), nextEpoch)));
     }
 
     /** The first source and its replica are down, and miss both moves. The last voter knows no node that claims the slots. */

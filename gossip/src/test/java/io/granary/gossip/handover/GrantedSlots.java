@@ -85,7 +85,9 @@ abstract class GrantedSlots {
         return new Move(JOB, SLOTS, asking, epoch).claimAt(asked);
     }
 
-    /** Does what the driver of a source does with the grant in its view. It asks the one of these primaries that leads the target's shard. */
+    /**
+     * Does what the driver of a source does with the grant in its view. It asks the one of these primaries that leads the target's shard.
+     */
     void settleGrants(Machine holder, Machine... leaders) {
         for (HandOvers.Grant grant : holder.view.handOvers().grants()) {
             String shard = holder.view.node(grant.target()).shard();

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lets the checker spin search the model of the hand-over. Only a change of the model can change the result, so run this test after one. */
+/**
+ * Lets the checker spin search the model of the hand-over. Only a change of the model can change the result, so run this test after one.
+ */
 @Tag("soak")
 final class HandOverModelTest {
 

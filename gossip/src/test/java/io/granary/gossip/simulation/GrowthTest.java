@@ -71,7 +71,8 @@ final class GrowthTest {
         }
 
         private void grant(OperatorRequest.GrantSlots grant) {
-            OperatorRequest claim = new OperatorRequest.ClaimSlots(job, slots, source.id(), source.view().myself().configEpoch(), grant.epoch());
+            OperatorRequest claim = new OperatorRequest.ClaimSlots(job, slots, source.id(), source.view().myself().configEpoch(),
+                    grant.epoch());
             ask(source, grant, _ -> ask(target, claim, _ -> ask(source, new OperatorRequest.EndGrant(job), _ -> moved++)));
         }
     }

@@ -145,7 +145,8 @@ final class HandOverKeepsWrites implements Invariant {
         boolean sameShard = last.shard.equals(node.view().myself().shard());
         boolean stepsDown = before.incarnation() != last.incarnation && before.replication().offset() < node.replication().offset();
         for (SimulatedNode holder : simulation.nodes()) {
-            boolean inStep = holder.replication().follows(node) || sameShard && (holder == before ? !stepsDown : holder.replication().follows(before));
+            boolean inStep = holder.replication().follows(node)
+                    || sameShard && (holder == before ? !stepsDown : holder.replication().follows(before));
             if (holder.isAlive() && inStep && SlotWrites.of(holder, slot.number).contains(write.id)) {
                 return true;
             }

@@ -16,7 +16,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A third of the primaries of a large cluster fails at once. Only these have replicas, because each node costs the simulation much time. */
+/**
+ * A third of the primaries of a large cluster fails at once. Only these have replicas, because each node costs the simulation much time.
+ */
 @Tag("system")
 final class ManyFailuresTest {
 
@@ -135,7 +137,8 @@ final class ManyFailuresTest {
             pass(STEP_MS);
         }
         long tookMs = simulation.elapsedMs() - suspectedMs;
-        System.out.printf("seed %d, %d of %d primaries %s: first FAIL %d ms and all replaced %d ms after the first suspicion, in %d elections%n",
+        System.out.printf("seed %d, %d of %d primaries %s: first FAIL %d ms and all replaced %d ms after the first suspicion, in %d "
+                + "elections%n",
                 simulation.seed(), dead.size(), primaries, silent ? "silent" : "killed", failedMs - suspectedMs, tookMs, elections.size());
         return tookMs;
     }

@@ -12,7 +12,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A simulated cluster with clients, whose source and target have two replicas each. It has the steps that histories of a hand-over share. */
+/**
+ * A simulated cluster with clients, whose source and target have two replicas each. It has the steps that histories of a hand-over share.
+ */
 abstract class OnHandOverCluster {
 
     /** With fewer shards, a second election would need the vote of the first winner. */

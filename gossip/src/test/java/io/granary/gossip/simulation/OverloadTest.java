@@ -36,7 +36,8 @@ final class OverloadTest {
             simulation.run(1000);
             slow.handleOneInput();
         }
-        assertThat(simulation.nodes()).allMatch(node -> node == slow || node.sees(slow).is(NodeFlag.FAIL) || node.sees(slow).is(NodeFlag.PFAIL));
+        assertThat(simulation.nodes())
+                .allMatch(node -> node == slow || node.sees(slow).is(NodeFlag.FAIL) || node.sees(slow).is(NodeFlag.PFAIL));
         // one connection in each node timeout would be 60 for each peer
         assertThat(slow.accepted()).isLessThanOrEqualTo(8 * PEERS);
         slow.resume();

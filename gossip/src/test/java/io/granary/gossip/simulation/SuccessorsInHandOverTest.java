@@ -45,7 +45,9 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         assertThatTheClusterSettles();
     }
 
-    /** The sibling keeps the keys and the grant. It replaces the successor later, and takes the slot back when the target's shard says no. */
+    /**
+     * The sibling keeps the keys and the grant. It replaces the successor later, and takes the slot back when the target's shard says no.
+     */
     @Test
     void theSiblingFollowsASuccessorThatHasLeftAGrantedSlotToTheTarget() {
         killBothSidesWhenOnlyTheSuccessorKnowsTheClaim();

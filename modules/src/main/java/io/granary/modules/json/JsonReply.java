@@ -75,7 +75,9 @@ public final class JsonReply {
         }
     }
 
-    /** Replies the lengths of the strings or arrays at a path, which argument 2 may contain. {@code otherType} is an error for old paths. */
+    /**
+     * Replies the lengths of the strings or arrays at a path, which argument 2 may contain. {@code otherType} is an error for old paths.
+     */
     static void lengths(SlotCall call, JsonType type, CommandException otherType) {
         JsonPath path = call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
         Document document = JsonValue.toRead(call, 1);

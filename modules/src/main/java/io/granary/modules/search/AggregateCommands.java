@@ -34,8 +34,10 @@ public final class AggregateCommands {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.AGGREGATE", "index:string [query:string [options:string [options:string ...]]]", SearchAccess.anywhere(AggregateCommands::aggregate))
-                .doc("1.1.0", "O(N) where N is the number of documents that match.", "Groups, sorts and computes the documents that match a query.")
+        Command.of("FT.AGGREGATE", "index:string [query:string [options:string [options:string ...]]]",
+                SearchAccess.anywhere(AggregateCommands::aggregate))
+                .doc("1.1.0", "O(N) where N is the number of documents that match.",
+                        "Groups, sorts and computes the documents that match a query.")
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME),
         Command.<SlotCall>container("FT.CURSOR"),
@@ -135,7 +137,8 @@ public final class AggregateCommands {
     }
 
     /**
-     * The indexes that the user may read: as in Redis, the identifier of a cursor is enough, and the index's name only leads to the right node.
+     * The indexes that the user may read: as in Redis, the identifier of a cursor is enough, and the index's name only leads to the right
+     * node.
      */
     private static Collection<Index> indexes(SlotCall call) {
         Indexes indexes = SearchAccess.indexes(call);

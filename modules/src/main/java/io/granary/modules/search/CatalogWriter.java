@@ -14,8 +14,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Changes the definitions of indexes ({@link Catalog}), or the words of a dictionary. Replicas and files get the same change of the hash, so they need to know nothing of
- * search.
+ * Changes the definitions of indexes ({@link Catalog}), or the words of a dictionary. Replicas and files get the same change of the hash,
+ * so they need to know nothing of search.
  */
 final class CatalogWriter {
 

@@ -19,7 +19,8 @@ public final class ExplainCommands {
                 .doc("1.0.0", "O(1)", "Returns how a query is understood.")
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME),
-        Command.of("FT.EXPLAINCLI", "index:string query:string [DIALECT dialect:integer]", SearchAccess.anywhere(ExplainCommands::explainLines))
+        Command.of("FT.EXPLAINCLI", "index:string query:string [DIALECT dialect:integer]",
+                SearchAccess.anywhere(ExplainCommands::explainLines))
                 .arity(-3)
                 .doc("1.0.0", "O(1)", "Returns how a query is understood, as an array of lines.")
                 .flags(READONLY)

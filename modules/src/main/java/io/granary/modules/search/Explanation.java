@@ -63,9 +63,11 @@ final class Explanation {
                     range.includesMin() ? "<=" : "<", range.field(), range.includesMax() ? "<=" : "<", number(range.max())));
             case Query.GeoRadius circle -> line(String.format(Locale.ROOT, "GEO %s:{%s,%s --> %s m}",
                     circle.field(), number(circle.longitude()), number(circle.latitude()), number(circle.radiusMeters())));
-            case Query.ShapeRelation(String field, String relation, String shape) -> line("GEOSHAPE{" + field + " " + relation + " " + shape + "}");
+            case Query.ShapeRelation(String field, String relation, String shape) ->
+                    line("GEOSHAPE{" + field + " " + relation + " " + shape + "}");
             case Query.VectorRange range -> line(String.format(Locale.ROOT,
-                    "VECTOR {Vectors that are within %s distance in vector index associated with field @%s}", number(range.radius()), range.field()));
+                    "VECTOR {Vectors that are within %s distance in vector index associated with field @%s}", number(range.radius()),
+                    range.field()));
             case Query.Missing(String field) -> line("ISMISSING{" + field + "}");
             case Query.And(var parts) -> block("INTERSECT {", parts);
             case Query.Or(var parts) -> block("UNION {", parts);
@@ -92,7 +94,8 @@ final class Explanation {
         line(prefix + "UNION {");
         depth++;
         line(prefix + text);
-        index.words().synonyms().groups().getOrDefault(Letters.lower(text), List.of()).forEach(group -> line(prefix + "~" + group + "(expanded)"));
+        index.words().synonyms().groups().getOrDefault(Letters.lower(text), List.of())
+                .forEach(group -> line(prefix + "~" + group + "(expanded)"));
         line(prefix + "+" + stem + "(expanded)");
         if (!stem.equals(text)) {
             line(prefix + stem + "(expanded)");

@@ -4,8 +4,8 @@ import io.granary.modules.search.schema.Words;
 import io.granary.slots.command.CommandException;
 
 /**
- * How FT.HYBRID merges its two results. RRF counts the ranks of a document: the sum of 1 / (constant + rank). LINEAR adds its text score and its
- * similarity, each with a factor.
+ * How FT.HYBRID merges its two results. RRF counts the ranks of a document: the sum of 1 / (constant + rank). LINEAR adds its text score
+ * and its similarity, each with a factor.
  *
  * @param window how many of the best documents of each search count
  */

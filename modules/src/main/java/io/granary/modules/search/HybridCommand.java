@@ -78,8 +78,8 @@ public final class HybridCommand {
     }
 
     /**
-     * Writes the best documents of some slots for the node that merges them with those of other nodes. Each has its key, its number, the order in the search
-     * for words and in that for vectors, and the fields that the steps need: {@link MergedHybrid} reads this.
+     * Writes the best documents of some slots for the node that merges them with those of other nodes. Each has its key, its number, the
+     * order in the search for words and in that for vectors, and the fields that the steps need: {@link MergedHybrid} reads this.
      */
     static void writePart(SlotCall call, Index index, SlotSet slots) {
         HybridOptions options = HybridOptions.parse(Words.of(call.request(), 2));

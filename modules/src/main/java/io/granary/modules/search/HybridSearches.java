@@ -25,8 +25,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two searches of FT.HYBRID, one after the other in short steps. Keys may change between two steps. A document that was found then stands for the
- * present one of its key, and is left out if the key has gone.
+ * The two searches of FT.HYBRID, one after the other in short steps. Keys may change between two steps. A document that was found then
+ * stands for the present one of its key, and is left out if the key has gone.
  */
 final class HybridSearches implements Progress {
 

@@ -45,7 +45,8 @@ public final class IndexCommands {
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
         Command.of("FT.CREATE", "index:string [options:string [options:string ...]]", SearchAccess.anywhere(IndexCommands::create))
-                .doc("1.0.0", "O(K) where K is the number of keys with the prefixes of the index.", "Creates an index of hashes or JSON documents.")
+                .doc("1.0.0", "O(K) where K is the number of keys with the prefixes of the index.",
+                        "Creates an index of hashes or JSON documents.")
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME),
         Command.of("FT.ALTER", "index:string options:string [options:string ...]", SearchAccess.anywhere(IndexCommands::alter))
@@ -53,7 +54,8 @@ public final class IndexCommands {
                 .flags(WRITE, DENYOOM)
                 .keySpec(NAME),
         Command.of("FT.DROPINDEX", "index:string [DD]", SearchAccess.anywhere(IndexCommands::drop))
-                .doc("2.0.0", "O(1), or O(N) with DD, where N is the number of keys in the index.", "Deletes an index, and its keys if asked to.")
+                .doc("2.0.0", "O(1), or O(N) with DD, where N is the number of keys in the index.",
+                        "Deletes an index, and its keys if asked to.")
                 .arity(-2)
                 .flags(WRITE)
                 .keySpec(NAME),

@@ -199,8 +199,8 @@ public final class MergedAggregations implements AutoCloseable {
             if (!(frame instanceof Frame.Array(var items)) || items.size() < ENTRIES) {
                 throw ValueFrames.malformed();
             }
-            return new Part(ValueFrames.names(items.get(0)), MergedAggregations.needed(items), ValueFrames.number(items.get(4)), ValueFrames.number(items.getLast()),
-                    items.subList(ENTRIES - 1, items.size() - 1));
+            return new Part(ValueFrames.names(items.get(0)), MergedAggregations.needed(items), ValueFrames.number(items.get(4)),
+                    ValueFrames.number(items.getLast()), items.subList(ENTRIES - 1, items.size() - 1));
         }
     }
 

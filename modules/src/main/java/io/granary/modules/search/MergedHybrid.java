@@ -25,7 +25,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The reply of an FT.HYBRID over several nodes. Each node has sent its best documents of both searches, so the best ones of all are among them. */
+/**
+ * The reply of an FT.HYBRID over several nodes. Each node has sent its best documents of both searches, so the best ones of all are among
+ * them.
+ */
 public final class MergedHybrid {
 
     /** What stands before the fields of a document: its key, its number and its order in both searches. */
@@ -57,8 +60,8 @@ public final class MergedHybrid {
             List<@Nullable Value> values = new ArrayList<>();
             items.subList(PARTS, end).forEach(each -> values.add(ValueFrames.read(each)));
             return new Found(
-                    items.get(0).text(), ValueFrames.number(items.get(1)), ValueFrames.read(items.get(2)), ValueFrames.read(items.get(3)), values,
-                    needed.all() ? ValueFrames.fields(items.getLast()) : Map.of());
+                    items.get(0).text(), ValueFrames.number(items.get(1)), ValueFrames.read(items.get(2)),
+                    ValueFrames.read(items.get(3)), values, needed.all() ? ValueFrames.fields(items.getLast()) : Map.of());
         }
     }
 
@@ -94,8 +97,8 @@ public final class MergedHybrid {
 
     /** The first documents in an order. A document without a value is not among them. */
     private static List<Ranked> best(List<@Nullable Value> orders, int most) {
-        return IntStream.range(0, orders.size()).filter(each -> orders.get(each) != null).mapToObj(each -> new Ranked(each, orders.get(each)))
-                .sorted(Ranking.order(false)).limit(most).toList();
+        return IntStream.range(0, orders.size()).filter(each -> orders.get(each) != null)
+                .mapToObj(each -> new Ranked(each, orders.get(each))).sorted(Ranking.order(false)).limit(most).toList();
     }
 
     private MergedDocuments documents(List<Found> found, Matches merged, NeededFields needed) {
@@ -106,7 +109,8 @@ public final class MergedHybrid {
         return new MergedDocuments(
                 rows, computed, needed, !definition.json(),
                 name -> computed.contains(name) || MergedAggregations.isOfDocument(name) || definition.field(name) != null,
-                name -> computed.contains(name) || MergedAggregations.isOfDocument(name) || MergedAggregations.isSortable(definition.field(name)), 0);
+                name -> computed.contains(name) || MergedAggregations.isOfDocument(name)
+                        || MergedAggregations.isSortable(definition.field(name)), 0);
     }
 
     /** The values that a node has sent, with the scores of all nodes. */

@@ -38,7 +38,8 @@ public final class NodeSearch {
      *
      * @param call has the request of the client
      * @param slots the slots whose documents count
-     * @param statistics for scores: {@link ClusterStatistics#sum}, {@link ClusterStatistics#NONE}, or {@link #ASKED} to get those of this node
+     * @param statistics for scores: {@link ClusterStatistics#sum}, {@link ClusterStatistics#NONE}, or {@link #ASKED} to get those of this
+     *     node
      */
     public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics) {
         indexes.read(all -> {

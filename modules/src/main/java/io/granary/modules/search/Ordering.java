@@ -15,8 +15,8 @@ import io.granary.slots.keyspace.HeapShare;
 import java.util.List;
 
 /**
- * Chooses the first documents of FT.SEARCH in short steps, because SORTBY may have to read each key that was found. Keys may change between two
- * steps: a document then counts with its present value, or no longer if its key has gone.
+ * Chooses the first documents of FT.SEARCH in short steps, because SORTBY may have to read each key that was found. Keys may change between
+ * two steps: a document then counts with its present value, or no longer if its key has gone.
  */
 final class Ordering implements Progress {
 
@@ -71,7 +71,8 @@ final class Ordering implements Progress {
     /** Takes a step. Returns whether all documents are in order. */
     boolean step(long nowMs) {
         fields.refresh(nowMs);
-        for (int left = mayBeGone ? Math.min(documentsOfAStep, KEYS_OF_A_STEP * KEYS_ONLY_FOUND) : documentsOfAStep; left > 0 && next != DocumentSet.END; left--) {
+        for (int left = mayBeGone ? Math.min(documentsOfAStep, KEYS_OF_A_STEP * KEYS_ONLY_FOUND) : documentsOfAStep;
+                left > 0 && next != DocumentSet.END; left--) {
             if (!mayBeGone || fields.exists(next)) {
                 ranking.offer(next, options.sortBy == null ? Value.of(matches.order(next)) : fields.sortKey(next, options.sortBy.field()));
             }

@@ -57,7 +57,8 @@ abstract class RowsReply<R> {
             ReplyForm.warnings(reply, options.timedOut);
             return;
         }
-        int parts = 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0) + (options.noContent ? 0 : 1);
+        int parts = 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0)
+                + (options.noContent ? 0 : 1);
         long mark = reply.buffer().mark();
         reply.integer(total);
         reply.arrayBefore(mark, 1 + each(rows, this::flat) * parts);
@@ -82,7 +83,8 @@ abstract class RowsReply<R> {
     }
 
     private void map(R row) {
-        int parts = 2 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0) + (options.noContent ? 0 : 1);
+        int parts = 2 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0)
+                + (options.noContent ? 0 : 1);
         reply.map(parts);
         reply.status("id");
         SearchText.reply(reply, key(row));
@@ -131,7 +133,9 @@ abstract class RowsReply<R> {
         }
     }
 
-    /** Whether a sort key is shown as a number. As in Redis, a number of a hash is a text if the reply shows all fields as they are stored. */
+    /**
+     * Whether a sort key is shown as a number. As in Redis, a number of a hash is a text if the reply shows all fields as they are stored.
+     */
     private boolean isNumber(Value key) {
         Field field = options.sortBy == null ? null : definition.field(options.sortBy.field());
         return key instanceof Value.Number && (

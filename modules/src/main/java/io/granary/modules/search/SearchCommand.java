@@ -31,7 +31,8 @@ public final class SearchCommand {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.SEARCH", "index:string [query:string [options:string [options:string ...]]]", SearchAccess.anywhere(SearchCommand::search))
+        Command.of("FT.SEARCH", "index:string [query:string [options:string [options:string ...]]]",
+                SearchAccess.anywhere(SearchCommand::search))
                 .doc("1.0.0", "O(N) where N is the number of documents that match.", "Returns the documents that match a query.")
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));

@@ -99,8 +99,8 @@ final class SearchReply extends RowsReply<Ranked> {
     // -- fields
 
     /**
-     * Writes the fields of a row: distances first, then the field of SORTBY, then the others in the order of RETURN or of the key. Returns their
-     * number.
+     * Writes the fields of a row: distances first, then the field of SORTBY, then the others in the order of RETURN or of the key. Returns
+     * their number.
      */
     @Override
     int fields(Ranked row) {
@@ -145,7 +145,8 @@ final class SearchReply extends RowsReply<Ranked> {
     }
 
     private void add(Map<String, Value> fields, Returned returned, Ranked row) {
-        Value value = fields.containsKey(returned.name()) || isHidden(returned.source()) ? null : found.field(row.document(), returned.source());
+        Value value = fields.containsKey(returned.name()) || isHidden(returned.source())
+                ? null : found.field(row.document(), returned.source());
         if (value != null) {
             fields.put(returned.name(), shown(returned.source(), value));
         }

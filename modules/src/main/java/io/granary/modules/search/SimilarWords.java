@@ -47,7 +47,8 @@ final class SimilarWords {
             SearchText.reply(reply, word);
             reply.array(suggestions.size());
             suggestions.entrySet().stream()
-                    .sorted(Map.Entry.<String, Integer>comparingByValue(Comparator.reverseOrder()).thenComparing(Map.Entry.comparingByKey()))
+                    .sorted(Map.Entry.<String, Integer>comparingByValue(Comparator.reverseOrder())
+                            .thenComparing(Map.Entry.comparingByKey()))
                     .forEach(each -> suggestion(reply, each.getKey(), (double) each.getValue() / Math.max(1, documents)));
         });
     }

@@ -29,7 +29,8 @@ public final class SpellCheckCommand implements Progress {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.SPELLCHECK", "index:string query:string [options:string [options:string ...]]", SearchAccess.anywhere(SpellCheckCommand::check))
+        Command.of("FT.SPELLCHECK", "index:string query:string [options:string [options:string ...]]",
+                SearchAccess.anywhere(SpellCheckCommand::check))
                 .doc("1.4.0", "O(N) for each unknown word, where N is the number of words in the index.",
                         "Returns similar words for the words of a query that the index lacks.")
                 .flags(READONLY)
@@ -50,7 +51,8 @@ public final class SpellCheckCommand implements Progress {
     }
 
     private static void check(SlotCall call) {
-        SpellCheckCommand command = call.progress() instanceof SpellCheckCommand begun && SearchAccess.has(call, begun.index) ? begun : begin(call);
+        SpellCheckCommand command = call.progress() instanceof SpellCheckCommand begun && SearchAccess.has(call, begun.index)
+                ? begun : begin(call);
         while (!command.step()) {
             call.pause(command);
         }

@@ -25,7 +25,8 @@ public final class SynonymCommands {
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
-        Command.of("FT.SYNUPDATE", "index:string group:string [SKIPINITIALSCAN] word:string [word:string ...]", SearchAccess.anywhere(SynonymCommands::update))
+        Command.of("FT.SYNUPDATE", "index:string group:string [SKIPINITIALSCAN] word:string [word:string ...]",
+                SearchAccess.anywhere(SynonymCommands::update))
                 .arity(-4)
                 .doc("1.2.0", "O(N) where N is the number of synonyms of the index.", "Adds words to a group of synonyms.")
                 .flags(WRITE, DENYOOM)

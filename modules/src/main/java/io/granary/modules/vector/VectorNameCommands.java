@@ -101,7 +101,8 @@ public final class VectorNameCommands {
     /** A bound is {@code -}, {@code +}, or a name after a bracket, which includes it, or a parenthesis. */
     private static void requireBound(SlotCall call, int argument, String refusal) {
         boolean open = call.is(argument, "-") || call.is(argument, "+");
-        if (!open && (call.request().length(argument) < 2 || !isIncluded(call.request(), argument) && first(call.request(), argument) != '(')) {
+        if (!open && (call.request().length(argument) < 2
+                || !isIncluded(call.request(), argument) && first(call.request(), argument) != '(')) {
             throw new CommandException(refusal);
         }
     }

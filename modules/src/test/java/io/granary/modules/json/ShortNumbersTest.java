@@ -111,7 +111,8 @@ class ShortNumbersTest {
 
     @Test
     void arraysInArraysKeepTheirNumbers() {
-        String rows = IntStream.range(0, 200).mapToObj(_ -> array(IntStream.range(0, 10).mapToObj(_ -> plain(Float.toString(component()))).toList()))
+        String rows = IntStream.range(0, 200)
+                .mapToObj(_ -> array(IntStream.range(0, 10).mapToObj(_ -> plain(Float.toString(component()))).toList()))
                 .collect(Collectors.joining(",", "[", "]"));
         bytes(rows);
         assertThat(ask("JSON.GET", "k", "$[*][3]").text().split(",")).hasSize(200);

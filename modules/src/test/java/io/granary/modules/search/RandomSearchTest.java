@@ -84,7 +84,8 @@ class RandomSearchTest {
         String key = key(random);
         String other = key(random);
         return switch (random.nextInt(20)) {
-            case 0, 1, 2, 3, 4, 5 -> "HSET " + key + " t " + TAGS.get(random.nextInt(3)) + "," + TAGS.get(random.nextInt(3)) + " n " + random.nextInt(10);
+            case 0, 1, 2, 3, 4, 5 -> "HSET " + key + " t " + TAGS.get(random.nextInt(3)) + "," + TAGS.get(random.nextInt(3)) + " n "
+                    + random.nextInt(10);
             case 6 -> "HSET " + key + (random.nextBoolean() ? " n " + random.nextInt(10) : " v " + vector(random));
             case 7 -> "HDEL " + key + " t";
             case 8 -> "HINCRBY " + key + " n 3";
@@ -98,7 +99,8 @@ class RandomSearchTest {
             case 16 -> "HSET " + key + " n none";
             case 17 -> "HSETEX " + key + " PX " + (1 + random.nextInt(500)) + " FIELDS 1 n 5";
             case 18 -> "MOVE " + key + " 1";
-            default -> random.nextInt(10) == 0 ? "FT.ALTER i SCHEMA ADD f" + random.nextInt(1000) + " TAG" : "HPERSIST " + key + " FIELDS 1 t";
+            default -> random.nextInt(10) == 0
+                    ? "FT.ALTER i SCHEMA ADD f" + random.nextInt(1000) + " TAG" : "HPERSIST " + key + " FIELDS 1 t";
         };
     }
 
@@ -125,14 +127,16 @@ class RandomSearchTest {
     private static Question question(Random random, int depth) {
         int kind = random.nextInt(depth > 0 ? 6 : 3);
         if (random.nextInt(8) == 0) {
-            return new Question("@v:[VECTOR_RANGE 0.1 $v]", hash -> hash.containsKey("v") && cosineDistance(hash.get("v"), VECTORS.getFirst()) <= 0.1);
+            return new Question("@v:[VECTOR_RANGE 0.1 $v]",
+                    hash -> hash.containsKey("v") && cosineDistance(hash.get("v"), VECTORS.getFirst()) <= 0.1);
         }
         if (kind == 0) {
             return new Question("*", hash -> true);
         }
         if (kind == 1) {
             String tag = TAGS.get(random.nextInt(3));
-            return new Question("@t:{" + tag.toUpperCase(Locale.ROOT) + "}", hash -> List.of(hash.getOrDefault("t", "").split(",")).contains(tag));
+            return new Question("@t:{" + tag.toUpperCase(Locale.ROOT) + "}",
+                    hash -> List.of(hash.getOrDefault("t", "").split(",")).contains(tag));
         }
         if (kind == 2) {
             int min = random.nextInt(10);

@@ -90,8 +90,8 @@ class SavedLinksTest {
     private InProcess server() {
         InProcess server = WithModules.server(false, 1_000_000);
         for (String algorithm : List.of("HNSW", "FLAT")) {
-            ask(server, "FT.CREATE", algorithm, "PREFIX", 1, "d:", "SCHEMA", "v", "VECTOR", algorithm, 6, "TYPE", "FLOAT32", "DIM", DIMENSION,
-                    "DISTANCE_METRIC", "COSINE");
+            ask(server, "FT.CREATE", algorithm, "PREFIX", 1, "d:", "SCHEMA", "v", "VECTOR", algorithm, 6, "TYPE", "FLOAT32",
+                    "DIM", DIMENSION, "DISTANCE_METRIC", "COSINE");
         }
         int first = random.nextInt(DOCUMENTS);
         for (int i = 0; i < DOCUMENTS; i++) {
@@ -154,7 +154,8 @@ class SavedLinksTest {
     }
 
     private static List<String> search(InProcess server, String index, byte[] vector) {
-        List<String> found = ask(server, "FT.SEARCH", index, "*=>[KNN 10 @v $v]", "PARAMS", 2, "v", vector, "NOCONTENT", "DIALECT", 2).items().stream()
+        List<String> found = ask(server, "FT.SEARCH", index, "*=>[KNN 10 @v $v]", "PARAMS", 2, "v", vector, "NOCONTENT", "DIALECT",
+                2).items().stream()
                 .skip(1).map(Frame::text).toList();
         assertThat(found).hasSize(10).doesNotHaveDuplicates();
         return found;
@@ -242,7 +243,8 @@ class SavedLinksTest {
             CRC32C checksum = new CRC32C();
             checksum.update(damaged, 0, damaged.length - Integer.BYTES);
             MemorySegment.ofArray(damaged).set(
-                    ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN), damaged.length - Integer.BYTES, (int) checksum.getValue());
+                    ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN), damaged.length - Integer.BYTES,
+                    (int) checksum.getValue());
             SavedLinks saved = read(damaged);
             if (saved != null) {
                 taken++;

@@ -79,8 +79,8 @@ class VectorGraphSearchTest {
             matrix[i] = hidden();
         }
         for (String algorithm : List.of("HNSW", "FLAT")) {
-            server.ask("FT.CREATE " + algorithm + " PREFIX 1 d: SCHEMA t TAG n NUMERIC v VECTOR " + algorithm + " 6 TYPE FLOAT32 DIM " + DIMENSION
-                    + " DISTANCE_METRIC " + metric);
+            server.ask("FT.CREATE " + algorithm + " PREFIX 1 d: SCHEMA t TAG n NUMERIC v VECTOR " + algorithm
+                    + " 6 TYPE FLOAT32 DIM " + DIMENSION + " DISTANCE_METRIC " + metric);
         }
     }
 
@@ -106,8 +106,8 @@ class VectorGraphSearchTest {
     }
 
     private List<String> search(String index, String filter, int count, byte[] vector) {
-        List<Frame> reply = ask("FT.SEARCH", index, filter + "=>[KNN " + count + " @v $v]", "PARAMS", "2", "v", vector, "LIMIT", "0", count, "NOCONTENT",
-                "DIALECT", "2").items();
+        List<Frame> reply = ask("FT.SEARCH", index, filter + "=>[KNN " + count + " @v $v]", "PARAMS", "2", "v", vector, "LIMIT", "0", count,
+                "NOCONTENT", "DIALECT", "2").items();
         return reply.stream().skip(1).map(Frame::text).toList();
     }
 

@@ -91,7 +91,8 @@ class LoadedVectorSetTest {
         List<String> removed = names.subList(0, ELEMENTS / 4);
         removed.forEach(name -> assertThat(target.ask("VREM v " + name).text()).isEqualTo("1"));
         vectors.add(target, ELEMENTS, ELEMENTS / 4);
-        assertThat(sortedNames(target)).hasSize(ELEMENTS).isSortedAccordingTo(Comparator.naturalOrder()).doesNotContainAnyElementsOf(removed);
+        assertThat(sortedNames(target)).hasSize(ELEMENTS).isSortedAccordingTo(Comparator.naturalOrder())
+                .doesNotContainAnyElementsOf(removed);
         assertThat(vectors.recall(target, 50)).as("seed %d", SEED).isGreaterThan(RECALL);
     }
 }

@@ -88,7 +88,8 @@ class RepeatedLinksTest {
     void aReplicaDoesNotSearch() {
         Random random = new Random(5);
         for (int i = 0; i < NAMES; i++) {
-            List<List<byte[]>> effects = change("VADD v VALUES 2 " + random.nextGaussian() + " " + random.nextGaussian() + " " + i + " EF 200");
+            List<List<byte[]>> effects =
+                    change("VADD v VALUES 2 " + random.nextGaussian() + " " + random.nextGaussian() + " " + i + " EF 200");
             List<byte[]> request = new ArrayList<>(effects.getFirst());
             request.set(8, new byte[] {'1'});
             repeat(List.of(request));

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Why a user may not run a request.
  *
  * @param argument the index of the key or channel that is not allowed; 0 if the command itself or a database is not
- * @param database the number of the database that is not allowed, or the command that uses it ({@link DatabaseRule#denied}); null for another
- *     reason
+ * @param database the number of the database that is not allowed, or the command that uses it ({@link DatabaseRule#denied}); null for
+ *     another reason
  */
 public record Denial(Reason reason, int argument, @Nullable String database) {
 

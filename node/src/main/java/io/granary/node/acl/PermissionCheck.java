@@ -48,7 +48,10 @@ public final class PermissionCheck implements KeyVisitor {
                 selector -> selector.allowsToReadAllKeys() && denial(selector, command, checked, database, databases) == null);
     }
 
-    /** Whether the user may run the request and, with the same selector, read all keys with these prefixes, and write them if {@code written}. */
+    /**
+     * Whether the user may run the request and, with the same selector, read all keys with these prefixes, and write them if
+     * {@code written}.
+     */
     public boolean allowsWithPrefixes(
             UserRules rules, Command<?> command, Request checked, int database, int databases, List<String> prefixes, boolean written) {
         int needed = written ? KeyPattern.READ_WRITE : KeyPattern.READ;

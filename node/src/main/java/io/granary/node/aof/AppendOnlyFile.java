@@ -364,8 +364,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     }
 
     /**
-     * Whether all data up to an offset of the replication log are on disk, or need not be there. If they are not, this call hurries the next fsync:
-     * ask again. From any thread.
+     * Whether all data up to an offset of the replication log are on disk, or need not be there. If they are not, this call hurries the
+     * next fsync: ask again. From any thread.
      */
     public boolean makeDurable(long offset) {
         ActiveAof now = active;
@@ -377,8 +377,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     }
 
     /**
-     * Whether a start cannot load data from before an offset of the replication log out of these files. If it can, this call hurries the next
-     * fsync, whatever {@code appendfsync} says. From any thread.
+     * Whether a start cannot load data from before an offset of the replication log out of these files. If it can, this call hurries the
+     * next fsync, whatever {@code appendfsync} says. From any thread.
      */
     public boolean hasNothingOlder(long offset) {
         if (!opened || state.isOnDisk(offset)) {

@@ -35,8 +35,8 @@ final class LogCopy {
      *
      * @param from reads the log from the offset at which the file begins or continues
      * @param historyId the replication ID of the file's current content, or of its first line
-     * @param database the database that is selected in the log at this point, by its number in an RDB; negative if the next change selects one, or if the
-     *     file is not empty
+     * @param database the database that is selected in the log at this point, by its number in an RDB; negative if the next change selects
+     *     one, or if the file is not empty
      * @param continues whether the manifest names the file behind others that reach up to this offset
      */
     LogCopy(ReplicationLog log, IncrementFile file, LogReader from, String historyId, int database, boolean continues) {

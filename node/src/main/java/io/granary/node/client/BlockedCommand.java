@@ -32,7 +32,9 @@ public interface BlockedCommand {
         return false;
     }
 
-    /** The client is no longer blocked, for whatever reason. Called once, from any thread. A later answer is dropped without this method. */
+    /**
+     * The client is no longer blocked, for whatever reason. Called once, from any thread. A later answer is dropped without this method.
+     */
     default void ended() {}
 
     /**

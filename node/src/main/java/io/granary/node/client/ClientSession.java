@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * fields that CLIENT LIST and CLIENT KILL read.
  *
  * <p>{@link SessionInput} runs the requests, one batch for each read. The replies of a batch are sent with one flush, to
- * {@link SessionOutput}, or are withheld. {@link Suspension} knows why the client has to wait, and {@link LastRequests} what still runs when
- * the client has closed the connection.
+ * {@link SessionOutput}, or are withheld. {@link Suspension} knows why the client has to wait, and {@link LastRequests} what still runs
+ * when the client has closed the connection.
  */
 public final class ClientSession extends ClientState {
 

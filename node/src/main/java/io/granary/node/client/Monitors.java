@@ -35,8 +35,8 @@ public final class Monitors {
     }
 
     /**
-     * Sends a request to all monitors of the client's server, as {@code 1339518083.107412 [0 127.0.0.1:60866] "keys" "*"}. Secret arguments are
-     * hidden. For a command of a script, the line has {@code lua} in the place of the address.
+     * Sends a request to all monitors of the client's server, as {@code 1339518083.107412 [0 127.0.0.1:60866] "keys" "*"}. Secret arguments
+     * are hidden. For a command of a script, the line has {@code lua} in the place of the address.
      */
     public void tell(Caller client, boolean ofScript, Request request, BitSet secret, long unixMicros) {
         StringBuilder line = new StringBuilder(64);

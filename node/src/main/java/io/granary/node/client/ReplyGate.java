@@ -80,8 +80,8 @@ public final class ReplyGate {
 
     /**
      * Whether the log is as safe as configured up to an offset, for work without a client whose end others rely on. If it is not, this call
-     * hurries what makes it safe: the append-only file is written otherwise only when clients wait for it, or ten times a second. From any thread
-     * that holds no lock.
+     * hurries what makes it safe: the append-only file is written otherwise only when clients wait for it, or ten times a second. From any
+     * thread that holds no lock.
      */
     public boolean makeSafe(long offset) {
         if (!isSafe(offset)) {

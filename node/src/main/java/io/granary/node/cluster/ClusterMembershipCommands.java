@@ -68,7 +68,8 @@ public final class ClusterMembershipCommands {
             "    Delete slots information which are between <start-slot> and <end-slot> from current node.",
             "FAILOVER [FORCE|TAKEOVER]",
             "    Promote current replica node to being a master.",
-            "FOLLOW (START <host> <port> [TLS] [AUTH <username> <password>] [STANDALONE <server>] [LEAVEOUT <entry> ...]|END|STOP [DISCARD])",
+            "FOLLOW (START <host> <port> [TLS] [AUTH <username> <password>] [STANDALONE <server>] [LEAVEOUT <entry> ...]|END|STOP "
+                    + "[DISCARD])",
             "    Repeat all changes of a server outside, take over from it, or give that up.",
             "FORGET <node-id>",
             "    Remove a node from the cluster.",

@@ -24,7 +24,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The problems of this node in its cluster: why it or another node serves no clients, and which nodes and slots are not as they should be. */
+/**
+ * The problems of this node in its cluster: why it or another node serves no clients, and which nodes and slots are not as they should be.
+ */
 public final class ClusterProblems implements ProblemSource {
 
     private final Cluster cluster;
@@ -47,7 +49,8 @@ public final class ClusterProblems implements ProblemSource {
         }
         Hindrances hindrances = cluster.hindrances();
         if (view.size() == 0) {
-            report.add(Problem.of(ProblemCode.NO_CLUSTER, Effect.NO_SERVICE, "serves no client, because no slot has an owner").in(SlotSet.ALL));
+            report.add(Problem.of(ProblemCode.NO_CLUSTER, Effect.NO_SERVICE, "serves no client, because no slot has an owner")
+                    .in(SlotSet.ALL));
         } else {
             ownSlots(report, view, hindrances);
             otherSlots(report, view);
@@ -64,7 +67,8 @@ public final class ClusterProblems implements ProblemSource {
         }
         if (!hindrances.unsaved().isEmpty()) {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
-                    "takes no part in elections and moves of slots, because it cannot write its nodes file (" + hindrances.unsaved() + ")"));
+                    "takes no part in elections and moves of slots, because it cannot write its nodes file ("
+                            + hindrances.unsaved() + ")"));
         }
         cluster.guard().report(report);
         handOvers(report, view);
@@ -141,7 +145,8 @@ public final class ClusterProblems implements ProblemSource {
                     open.imports().stream().filter(each -> each.slots().intersects(open.frozen())).map(HandOvers.Import::source))));
             report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, withoutWrites(),
                     "delays writes to " + counted(open.frozen()) + " until their move"
-                            + (others.isEmpty() ? "" : " with " + String.join(" and ", others)) + " is decided").in(open.frozen()).with(others));
+                            + (others.isEmpty() ? "" : " with " + String.join(" and ", others)) + " is decided").in(open.frozen())
+                    .with(others));
         }
         for (HandOvers.Grant grant : open.grants()) {
             SlotSet claimed = grant.slots().minus(open.frozen());
@@ -172,7 +177,8 @@ public final class ClusterProblems implements ProblemSource {
         Map<String, SlotSet> byPeer = new TreeMap<>();
         open.forEach((slot, peer) -> byPeer.merge(peer.address(), SlotSet.of(slot), SlotSet::plus));
         byPeer.forEach((peer, slots) -> report.add(Problem.of(ProblemCode.SLOT_OPEN, Effect.AT_RISK,
-                verb + " " + counted(slots) + " " + direction + " " + peer + " key by key").in(slots).with(List.of(peer)).fact("direction", direction)));
+                verb + " " + counted(slots) + " " + direction + " " + peer + " key by key").in(slots).with(List.of(peer))
+                .fact("direction", direction)));
     }
 
     private static boolean isSilent(NodeView node) {

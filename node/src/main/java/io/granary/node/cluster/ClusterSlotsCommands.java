@@ -172,8 +172,8 @@ public final class ClusterSlotsCommands {
     }
 
     /**
-     * The stores of a slot in the selected database. Those of standalone servers belong to database 0. So do all stores of a slot that moves
-     * key by key, because redis-cli asks only for this database: MIGRATE then moves a key with those of the same name.
+     * The stores of a slot in the selected database. Those of standalone servers belong to database 0. So do all stores of a slot that
+     * moves key by key, because redis-cli asks only for this database: MIGRATE then moves a key with those of the same name.
      */
     private List<SlotStore> stores(SlotCall call, int slot) {
         DatabaseNumbers numbers = call.keyspace().numbers();

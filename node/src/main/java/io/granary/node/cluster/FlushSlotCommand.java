@@ -43,7 +43,8 @@ final class FlushSlotCommand {
     Command<SlotCall> row() {
         return Command.of("CLUSTER FLUSHSLOT", "slot [ASYNC | SYNC]", services.inCluster(this::run))
                 .group(Group.CLUSTER)
-                .doc("Valkey 9.0.0", "O(N) where N is the number of keys in the slot", "Removes all keys of a hash slot. Unlike Valkey, it is not allowed in transactions and scripts, "
+                .doc("Valkey 9.0.0", "O(N) where N is the number of keys in the slot",
+                        "Removes all keys of a hash slot. Unlike Valkey, it is not allowed in transactions and scripts, "
                                 + "other clients are served meanwhile, and another node than the owner answers with MOVED.")
                 .flags(ADMIN, WRITE, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI, WHOLE_KEYSPACE)
                 .categories(AclCategory.KEYSPACE);

@@ -354,8 +354,8 @@ public final class GossipDriver {
     }
 
     /**
-     * As {@link #run}, for news of clients, and of the thread that changes the node's role. They still come after the bus of a stopping node has
-     * ended, and have no effect then.
+     * As {@link #run}, for news of clients, and of the thread that changes the node's role. They still come after the bus of a stopping
+     * node has ended, and have no effect then.
      */
     private void tell(Runnable task) {
         try {

@@ -143,7 +143,8 @@ final class SetSlotCommand implements AutoCloseable {
     }
 
     Command<SlotCall> row() {
-        return Command.of("CLUSTER SETSLOT", "slot <IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE> [TIMEOUT timeout:integer]",
+        return Command.of("CLUSTER SETSLOT",
+                "slot <IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE> [TIMEOUT timeout:integer]",
                         services.inCluster(this::setSlot))
                 .group(Group.CLUSTER)
                 .arity(-4)

@@ -362,7 +362,8 @@ public final class ClientCommands {
             throw Errors.err("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
         ClientSession session = registry.find(call.integerArg(2));
-        BlockedClient blocked = session == null || session.standaloneServer() != call.session().standaloneServer() ? null : session.suspension().blocked();
+        BlockedClient blocked = session == null || session.standaloneServer() != call.session().standaloneServer()
+                ? null : session.suspension().blocked();
         boolean ended = blocked != null && (error
                 ? blocked.answer(reply -> reply.error(BlockedCommand.UNBLOCKED)) : blocked.timeOut());
         call.reply().integer(ended ? 1 : 0);

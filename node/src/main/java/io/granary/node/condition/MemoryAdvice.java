@@ -52,7 +52,8 @@ public final class MemoryAdvice {
         String rule = "A node needs two and a half times its maxmemory, and 128 MB more. ";
         String remedy = fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.";
         if (limit == 0) {
-            return "maxmemory is not set, so the system kills the node when its data outgrow " + machine / MEGABYTE + " MB. " + rule + remedy;
+            return "maxmemory is not set, so the system kills the node when its data outgrow " + machine / MEGABYTE + " MB. "
+                    + rule + remedy;
         }
         return "maxmemory does not fit: it is " + limit / MEGABYTE + " MB, but there are only " + machine / MEGABYTE + " MB. " + rule
                 + "With less, it may drop replicas and clients, and the system may kill it during a full sync. " + remedy;

@@ -197,7 +197,8 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether a new key that takes so many bytes would exceed a limit at which this node evicts keys. Takes no lock. */
     public boolean wouldEvict(int database, MemorySegment key, long bytes) {
-        return groups.active() ? groups.wouldEvict(database, key, bytes) : keyspace.usedMemory() + bytes > dataBytesMax() && !evictsNothing();
+        return groups.active() ? groups.wouldEvict(database, key, bytes)
+                : keyspace.usedMemory() + bytes > dataBytesMax() && !evictsNothing();
     }
 
     /** Lets housekeeping remove keys. Returns the result of the work, or true while another thread removes keys for the node. */
@@ -225,7 +226,8 @@ public final class MemoryGuard implements AutoCloseable {
         long free = freeBytes();
         boolean refuses = free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
         if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
-            String state = refuses ? "refuses writes, because its memory is full" : "will soon refuse writes, because its memory is nearly full";
+            String state = refuses ? "refuses writes, because its memory is full"
+                    : "will soon refuse writes, because its memory is nearly full";
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
                     state + " (" + HumanBytes.of(most) + ")").fact("maxmemory", most).fact("used-bytes", most - free));
         }
@@ -233,7 +235,8 @@ public final class MemoryGuard implements AutoCloseable {
 
     private boolean evictsNothing() {
         return importMode.value() || policy() == EvictionPolicy.NOEVICTION
-                || policy().onlyVolatile() && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0);
+                || policy().onlyVolatile()
+                        && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0);
     }
 
     private boolean isExhausted() {

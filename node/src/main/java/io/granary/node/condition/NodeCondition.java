@@ -305,8 +305,8 @@ public final class NodeCondition {
     }
 
     /**
-     * Whether blocked clients may be served behind a change that no client has made. They may write, unless the node refuses that, and would
-     * not wait for a pause or a hold.
+     * Whether blocked clients may be served behind a change that no client has made. They may write, unless the node refuses that, and
+     * would not wait for a pause or a hold.
      */
     public boolean servesBlocked() {
         return !bars || replica || followed != null && !readOnly && !paused() && !delays.holdsAny();

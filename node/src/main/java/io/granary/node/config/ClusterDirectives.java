@@ -79,8 +79,8 @@ final class ClusterDirectives {
             flag("cluster-allow-replica-migration", true, "Lets replicas move to primaries without replicas.")
                     .effective(),
             number("cluster-balance-slots-per-hour", 0, 16_384, 0,
-                    "Lets the cluster balance the load of its primaries by itself, and limits how many slots move in an hour; 0 for none. The log "
-                            + "says why slots move. No slot moves while a node is down (Granary).").effective(),
+                    "Lets the cluster balance the load of its primaries by itself, and limits how many slots move in an hour; 0 for "
+                            + "none. The log says why slots move. No slot moves while a node is down (Granary).").effective(),
             number("cluster-balance-period", 10, 3_600_000, 60_000,
                     "Milliseconds between two measurements of the load, for tests.").hidden().effective().ofNode(),
             number("cluster-slot-migration-log-max-len", 0, Integer.MAX_VALUE, 1000,

@@ -79,7 +79,8 @@ final class ConfigRewrite {
     }
 
     private boolean isWritten(Setting setting) {
-        return !setting.directive().isNote() && (setting.isUnsaved() || unchangedToo && (everything || !configuration.isImplied(setting.name())));
+        return !setting.directive().isNote()
+                && (setting.isUnsaved() || unchangedToo && (everything || !configuration.isImplied(setting.name())));
     }
 
     private void readOld() throws IOException {

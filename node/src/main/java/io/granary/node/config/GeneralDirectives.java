@@ -20,7 +20,8 @@ final class GeneralDirectives {
                     .fixed().effective(),
             path("pidfile", "The file with the process ID of the running node.").fixed().effective(),
             number("databases", 1, Integer.MAX_VALUE, 16,
-                    "The number of databases of a node outside of a cluster. In a cluster, `cluster-databases` counts.").fixed().effective(),
+                    "The number of databases of a node outside of a cluster. In a cluster, `cluster-databases` counts.").fixed()
+                    .effective(),
             flag("always-show-logo", false, "Prints the banner even if the log does not go to a terminal.").fixed().effective(),
             flag("set-proc-title", true, "Shows the role in the name of the process.").fixed(),
             of("proc-title-template", FreeText.any(TextRule.TITLE_TEMPLATE),

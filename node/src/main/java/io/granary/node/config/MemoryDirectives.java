@@ -29,7 +29,9 @@ final class MemoryDirectives {
             number("lfu-log-factor", 0, Integer.MAX_VALUE, 10, "How slowly the access counter of a key grows.").effective(),
             number("lfu-decay-time", 0, Integer.MAX_VALUE, 1,
                     "Minutes after which the access counter of a key decreases.").effective(),
-            number("active-expire-effort", 1, 10, 1, "How thoroughly the node looks for expired keys. With 1 they take up to about a tenth of the memory, with 10 a hundredth.")
+            number("active-expire-effort", 1, 10, 1,
+                    "How thoroughly the node looks for expired keys. With 1 they take up to about a tenth of the memory, with 10 a "
+                            + "hundredth.")
                     .effective(),
             flag("lazyfree-lazy-eviction", false, "Frees evicted values in the background.").effective(),
             flag("lazyfree-lazy-expire", false, "Frees expired values in the background.").effective(),
@@ -37,9 +39,9 @@ final class MemoryDirectives {
             flag("lazyfree-lazy-user-del", false, "Makes DEL behave as UNLINK."),
             flag("lazyfree-lazy-user-flush", false, "Makes FLUSHALL, FLUSHDB and SCRIPT FLUSH asynchronous by default."),
             number("undo-flush-seconds", 0, 86_400, 300,
-                    "For how long `granary undo` can bring back the keys that FLUSHALL and FLUSHDB have deleted. The keys do not count towards "
-                            + "`maxmemory`, but the node keeps no more than `maxmemory` of them. It gives them up earlier if the machine "
-                            + "needs their memory. 0 frees them at once.").effective(),
+                    "For how long `granary undo` can bring back the keys that FLUSHALL and FLUSHDB have deleted. The keys do not "
+                            + "count towards `maxmemory`, but the node keeps no more than `maxmemory` of them. It gives them up earlier if "
+                            + "the machine needs their memory. 0 frees them at once.").effective(),
             flag("activerehashing", true, "Uses idle time to grow hash tables."),
             flag("activedefrag", true, "Moves data out of partly used pages, and gives these back to the system. Redis's default is `no`.")
                     .effective(),

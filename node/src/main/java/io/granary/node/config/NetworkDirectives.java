@@ -26,12 +26,14 @@ final class NetworkDirectives {
                     "Lets the nodes of a cluster on one machine listen on the same `standalone-port`. The system then "
                             + "distributes the clients.").fixed().effective(),
             port("sentinel-port", 0,
-                    "The TCP port at which a node answers as a Sentinel for the servers of `standalone-port`; 0 for none.").effective().ofNode(),
+                    "The TCP port at which a node answers as a Sentinel for the servers of `standalone-port`; 0 for none.")
+                    .effective().ofNode(),
             port("sentinel-tls-port", 0, "As `sentinel-port`, for encrypted connections.").effective().ofNode(),
             of("sentinel-names", new SentinelNames(), SentinelNames.FIRST,
                     "The names by which clients of `sentinel-port` know the standalone servers. The same on all nodes. Further servers are "
                             + "`mymaster2` and so on.").effective().ofNode(),
-            flag("sentinel-auth", true, "Whether clients of `sentinel-port` log in as the users of the node. With `no` they need no password.")
+            flag("sentinel-auth", true,
+                    "Whether clients of `sentinel-port` log in as the users of the node. With `no` they need no password.")
                     .effective().ofNode(),
             optionalText("sentinel-requirepass", "A password of its own for `sentinel-port`. If it is set, `sentinel-auth` has no effect.")
                     .effective().ofNode(),
@@ -65,8 +67,9 @@ final class NetworkDirectives {
             size("proto-max-bulk-len", 1 << 20, Long.MAX_VALUE, 512 << 20,
                     "The maximum size of an argument or a value.").effective(),
             of("maxmemory-clients", WholeNumber.bytesOrPercent(100, Long.MAX_VALUE), "0",
-                    "The maximum memory for the requests and replies of all clients together; 0 for no limit. A percentage is one of maxmemory. "
-                            + "The node disconnects the clients that need most. CLIENT NO-EVICT protects one.").effective().ofNode(),
+                    "The maximum memory for the requests and replies of all clients together; 0 for no limit. A percentage is one of "
+                            + "maxmemory. The node disconnects the clients that need most. CLIENT NO-EVICT protects one.")
+                    .effective().ofNode(),
             number("tracking-table-max-keys", 0, Long.MAX_VALUE, 1_000_000,
                     "The maximum number of keys in the table for client-side caching; 0 for no limit.").effective());
 

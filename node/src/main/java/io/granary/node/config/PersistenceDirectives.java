@@ -52,7 +52,8 @@ final class PersistenceDirectives {
             flag("aof-rewrite-incremental-fsync", true,
                     "Syncs the new base of the append-only file in parts while it is written.")
                     .effective(),
-            number("last-backup", 0, Long.MAX_VALUE, 0, "When the last backup was taken, in Unix seconds; 0 for never. `granary backup` sets "
+            number("last-backup", 0, Long.MAX_VALUE, 0,
+                    "When the last backup was taken, in Unix seconds; 0 for never. `granary backup` sets "
                     + "it, and other programs that make backups can do so, too. CONFIG REWRITE leaves it out.").effective().note(),
             flag("aof-disable-auto-gc", false, "Keeps old append-only files, for tests.").hidden().effective());
 

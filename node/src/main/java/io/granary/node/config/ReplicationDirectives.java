@@ -54,7 +54,8 @@ final class ReplicationDirectives {
                     "With several event loops, a replica in cluster mode applies so many bytes of waiting writes on several cores. "
                             + "0 turns this off, and also lets one thread load snapshots.").effective().ofNode(),
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
-                    "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
+                    "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.")
+                    .effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,
                     "Which replica takes over: the lowest number first, unless another one has newer data. With 0, a replica takes over "
                             + "only if an operator names it, or if no other one can replace a primary that ends. "

@@ -40,7 +40,8 @@ enum TextRule {
         return switch (this) {
             case NONE, ZONE -> null;
             case PATH -> objectionToPath(text);
-            case SNAPSHOT_NAME -> text.isEmpty() ? "dbfilename can't be empty" : isPath(text) ? "dbfilename can't be a path, just a filename" : null;
+            case SNAPSHOT_NAME -> text.isEmpty() ? "dbfilename can't be empty" : isPath(text)
+                    ? "dbfilename can't be a path, just a filename" : null;
             case LOG_NAME -> text.isEmpty() ? "appendfilename can't be empty"
                     : isPath(text) ? "appendfilename can't be a path, just a filename" : null;
             case LOG_FOLDER -> text.isEmpty() ? "appenddirname can't be empty"

@@ -385,7 +385,8 @@ final class Admission {
      * to each other.
      */
     private boolean awaitsPrimary(ClientSession session) {
-        return !services.keyspace().clustered() && condition.delays().paused(PausePurpose.FAILOVER) && condition.delays().suspends(session, true);
+        return !services.keyspace().clustered() && condition.delays().paused(PausePurpose.FAILOVER)
+                && condition.delays().suspends(session, true);
     }
 
     /**

@@ -99,8 +99,8 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     }
 
     /**
-     * As the other method, with a condition of the caller instead. The caller also {@linkplain #wakeReaders wakes} the readers of the log, once
-     * for many steps.
+     * As the other method, with a condition of the caller instead. The caller also {@linkplain #wakeReaders wakes} the readers of the log,
+     * once for many steps.
      *
      * @param may asked while the lock is held
      */
@@ -189,8 +189,8 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     }
 
     /**
-     * Whether all steps so far are as safe as writes that clients get confirmed. If they are not, they will be so soon: ask again. The caller holds no
-     * lock.
+     * Whether all steps so far are as safe as writes that clients get confirmed. If they are not, they will be so soon: ask again. The
+     * caller holds no lock.
      */
     public boolean makeSafe() {
         return services.gate().makeSafe(logged);

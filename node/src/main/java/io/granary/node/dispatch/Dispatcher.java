@@ -96,8 +96,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     }
 
     private Dispatcher(
-            DispatchServices services, BlockedOnKeys.Factory blockedOnKeys, SuspendableScripts.@Nullable Factory scripts, LoopBuffers buffers,
-            RandomGenerator random, LoopStatistics statistics, Admission admission) {
+            DispatchServices services, BlockedOnKeys.Factory blockedOnKeys, SuspendableScripts.@Nullable Factory scripts,
+            LoopBuffers buffers, RandomGenerator random, LoopStatistics statistics, Admission admission) {
         this.services = services;
         this.blockedOnKeys = blockedOnKeys;
         this.log = services.log();

@@ -97,7 +97,8 @@ final class FollowUps {
         }
     }
 
-    private static void shorten(IntFunction<InternalCommands> added, Command<?> command, Request request, List<LimitedCollection> collections) {
+    private static void shorten(IntFunction<InternalCommands> added, Command<?> command, Request request,
+            List<LimitedCollection> collections) {
         try {
             for (LimitedCollection each : collections) {
                 LimitedCollections.shorten(added.apply(each.store().database()), command, request, each);

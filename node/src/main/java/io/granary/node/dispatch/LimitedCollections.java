@@ -50,7 +50,8 @@ final class LimitedCollections {
         return bytes <= limit.most() ? 0 : Math.min(length - 1, Math.max(1, share));
     }
 
-    private static void remove(InternalCommands commands, ValueType type, LimitedCollection changed, long length, long count, boolean atHead) {
+    private static void remove(InternalCommands commands, ValueType type, LimitedCollection changed, long length, long count,
+            boolean atHead) {
         String number = Long.toString(count);
         Frame reply = switch (type) {
             case LIST -> atHead ? run(commands, changed, "LTRIM", number, "-1") : run(commands, changed, "LTRIM", "0", "-" + (count + 1));

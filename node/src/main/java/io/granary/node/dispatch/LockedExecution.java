@@ -131,8 +131,8 @@ final class LockedExecution {
     }
 
     /**
-     * Records the changes of a call. A refused call may also have changes: it may have deleted expired keys, or have done a part of its work
-     * before memory ran out.
+     * Records the changes of a call. A refused call may also have changes: it may have deleted expired keys, or have done a part of its
+     * work before memory ran out.
      */
     private void record(Command<NodeCall> command, int slot, boolean completed) {
         if ((command.flagBits() & FollowUps.REPEATED) == 0) {

@@ -98,9 +98,9 @@ final class MisplacedWrites {
     }
 
     /**
-     * Handles a request that has changed nothing here, although it has changed the writer's data. If a misplaced key was alone with its name,
-     * the snapshot has made it visible. The request then proves that the writer's clients had no such key, so this method removes it. The
-     * lock of the slot is held.
+     * Handles a request that has changed nothing here, although it has changed the writer's data. If a misplaced key was alone with its
+     * name, the snapshot has made it visible. The request then proves that the writer's clients had no such key, so this method removes it.
+     * The lock of the slot is held.
      *
      * @param error the error of the request, or null
      * @return whether the request has to run again

@@ -156,7 +156,9 @@ public class NodeCall extends SlotCall {
         noTouch(caller.noTouch());
     }
 
-    /** The time in microseconds. In a script it advances only while a script of this node is busy. So a wait for a time ends, as in Redis. */
+    /**
+     * The time in microseconds. In a script it advances only while a script of this node is busy. So a wait for a time ends, as in Redis.
+     */
     public long unixMicros() {
         if (!ofScript) {
             return services.clock().unixMicros();
@@ -329,7 +331,9 @@ public class NodeCall extends SlotCall {
         log.require(level, caller.trusted());
     }
 
-    /** Only a replica has no choice, because it passes on the bytes of its primary. A primary also records moved and followed changes anew. */
+    /**
+     * Only a replica has no choice, because it passes on the bytes of its primary. A primary also records moved and followed changes anew.
+     */
     @Override
     protected void prefer(FeatureLevel level) {
         log.require(level, caller.trusted() && !recording());

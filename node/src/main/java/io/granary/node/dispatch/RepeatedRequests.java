@@ -9,9 +9,9 @@ import io.granary.slots.command.Group;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Gives a session what its client had at another node: scripts, subscriptions, and the queue of an open transaction. The requests for them were
- * admitted and answered there. So nothing that delays or refuses requests applies to them here: the client counts its replies, and would
- * take a second one for that of a later request.
+ * Gives a session what its client had at another node: scripts, subscriptions, and the queue of an open transaction. The requests for them
+ * were admitted and answered there. So nothing that delays or refuses requests applies to them here: the client counts its replies, and
+ * would take a second one for that of a later request.
  */
 final class RepeatedRequests {
 

@@ -47,7 +47,10 @@ public interface ScriptExecution {
     /** When the latest command has ended, in monotonic nanoseconds. */
     long lapNanos();
 
-    /** The error for commands that may add data if no memory was left when the script was admitted, else null. It is valid until the script ends. */
+    /**
+     * The error for commands that may add data if no memory was left when the script was admitted, else null. It is valid until the script
+     * ends.
+     */
     @Nullable CommandException outOfMemory();
 
     /** Counts a write of the script that gets this error. */

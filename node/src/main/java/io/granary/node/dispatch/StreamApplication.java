@@ -322,8 +322,8 @@ public final class StreamApplication implements AppliedStream {
     }
 
     /**
-     * Whether the request frees the keys that a flush has deleted. A primary sends it after it has brought them back. Otherwise this node could
-     * bring them back again as the next primary, so it obeys although {@code rename-command} has removed the command here.
+     * Whether the request frees the keys that a flush has deleted. A primary sends it after it has brought them back. Otherwise this node
+     * could bring them back again as the next primary, so it obeys although {@code rename-command} has removed the command here.
      */
     private static boolean frees(Request request) {
         return request.count() == 2 && request.is(0, "MEMORY") && request.is(1, "PURGE");

@@ -147,7 +147,8 @@ public final class ReplicationSection implements InfoSection {
                 .field("master_repl_offset", history.offset())
                 .field("second_repl_offset", ids.previousEnd());
         if (ids.former().size() > 1) {
-            out.field("older_replids", ids.former().stream().skip(1).map(each -> each.id() + ":" + each.end()).collect(Collectors.joining(",")));
+            out.field("older_replids",
+                    ids.former().stream().skip(1).map(each -> each.id() + ":" + each.end()).collect(Collectors.joining(",")));
         }
         out.field("repl_backlog_active", kept)
                 .field("repl_backlog_size", backlogBytes.value())

@@ -10,7 +10,10 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.function.Consumer;
 
-/** The sections of a few lines: {@code # Modules}, {@code # Cluster}, {@code # Keyspace}, {@code # Debug}, {@code # Lease} and {@code # Jvm}. */
+/**
+ * The sections of a few lines: {@code # Modules}, {@code # Cluster}, {@code # Keyspace}, {@code # Debug}, {@code # Lease} and
+ * {@code # Jvm}.
+ */
 public final class SmallSections {
 
     private SmallSections() {}

@@ -43,6 +43,7 @@ public final class TlsSection implements InfoSection {
         out.field("tls_" + name + "_cert_serial",
                 certificate == null ? "none" : certificate.getSerialNumber().toString(HEXADECIMAL).toUpperCase(Locale.ROOT));
         out.field("tls_" + name + "_cert_expires_in_seconds",
-                certificate == null ? 0 : certificate.getNotAfter().toInstant().getEpochSecond() - TimeUnit.MILLISECONDS.toSeconds(clock.unixMs()));
+                certificate == null ? 0 : certificate.getNotAfter().toInstant().getEpochSecond()
+                        - TimeUnit.MILLISECONDS.toSeconds(clock.unixMs()));
     }
 }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The keys with the largest sums, found with a fixed number of counters (the algorithm Space-Saving). A key without a counter takes over the
- * smallest one, together with its sum. So a key that is among the largest is never missed. {@link Counter#sure} leaves out what the
+ * The keys with the largest sums, found with a fixed number of counters (the algorithm Space-Saving). A key without a counter takes over
+ * the smallest one, together with its sum. So a key that is among the largest is never missed. {@link Counter#sure} leaves out what the
  * counter had before. One thread at a time.
  */
 final class TopKeys {

@@ -290,8 +290,8 @@ public final class ClientListener implements AutoCloseable {
     }
 
     /**
-     * What the clients that other nodes serve count for {@code maxclients}. Each counts once, as it did before this node gave up its server.
-     * Their second sockets count only as far as the process has no open files beyond {@code maxclients}.
+     * What the clients that other nodes serve count for {@code maxclients}. Each counts once, as it did before this node gave up its
+     * server. Their second sockets count only as far as the process has no open files beyond {@code maxclients}.
      */
     private int passingOn() {
         int clients = 0;

@@ -86,8 +86,9 @@ public final class NodeConnector {
     }
 
     /**
-     * Starts to connect to a node and to log in, on an event loop of the caller's choice. The handler may keep the buffers that it receives.
-     * Only the TCP handshake has a timeout. The result fails with a {@link NodeConnection.Refusal} if the node answers with an error.
+     * Starts to connect to a node and to log in, on an event loop of the caller's choice. The handler may keep the buffers that it
+     * receives. Only the TCP handshake has a timeout. The result fails with a {@link NodeConnection.Refusal} if the node answers with an
+     * error.
      */
     public ChannelFuture connect(NodeView node, EventLoop loop, int timeoutMs, ChannelHandler handler) {
         return connect(node, Login.of(configuration), loop, timeoutMs, null, handler);
@@ -106,7 +107,8 @@ public final class NodeConnector {
                 });
     }
 
-    private ChannelFuture connect(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs, ChannelHandler handler) {
+    private ChannelFuture connect(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs,
+            ChannelHandler handler) {
         EventLoops loops = allLoops.get();
         EventLoop loop = loops.group().next();
         return connect(address, bootstrap(loop, encryption, timeoutMs, loops.buffers(loop, encryption != null, null), handler));
@@ -182,7 +184,8 @@ public final class NodeConnector {
     private NodeConnection begin(NodeView node, Login login, int atOnce) {
         EventLoops loops = allLoops.get();
         EventLoop loop = loops.group().next();
-        return new NodeConnection(atOnce, replies -> connect(node, login, loop, CONNECT_MS, loops.buffers(loop, secures(node), null), replies));
+        return new NodeConnection(atOnce,
+                replies -> connect(node, login, loop, CONNECT_MS, loops.buffers(loop, secures(node), null), replies));
     }
 
     /** Connects to the client port of a node whose ID is unknown, and logs in. Not for an event loop. */

@@ -85,8 +85,8 @@ public enum Transport {
     }
 
     /**
-     * Whether the kernel reads and writes while the event loop does other work. Then a read occupies its buffer long before data arrives, and
-     * a reply until the event loop has ended its turn.
+     * Whether the kernel reads and writes while the event loop does other work. Then a read occupies its buffer long before data arrives,
+     * and a reply until the event loop has ended its turn.
      */
     boolean isAsynchronous() {
         return this == IO_URING;

@@ -22,8 +22,8 @@ final class IdleMemory {
     private static final double IDLE_SHARE = 0.05;
 
     /**
-     * What an idle node may allocate until the next collection of the young generation. After it, the free pages are given back again. This takes
-     * 10 to 30 ms, so it must not be often.
+     * What an idle node may allocate until the next collection of the young generation. After it, the free pages are given back again. This
+     * takes 10 to 30 ms, so it must not be often.
      */
     private static final long SPARE_BYTES = 4 << 20;
     private static final long WORTHWHILE_BYTES = 2 << 20;

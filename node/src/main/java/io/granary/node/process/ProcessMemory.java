@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A short request that makes a long string, such as SETBIT, needs the size of the string free.
  *   <li>A reply has its memory already. Its client goes only when nothing is free.
  *   <li>If little is free, all clients together have the same rule as changes. So clients that do not read cannot keep the room for ever.
- *   <li>That rule is applied only now and then, and thousands of small buffers may grow at once. If nothing is free, they may take a quarter
- *       of the reserve until the next time.
+ *   <li>That rule is applied only now and then, and thousands of small buffers may grow at once. If nothing is free, they may take a
+ *       quarter of the reserve until the next time.
  * </ul>
  */
 public final class ProcessMemory {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The page that Prometheus reads: made anew each time it is asked for. Its sources must not wait for a slot's lock, a disk or another thread.
- * The page is needed most when these hang, and the health checks run on the same thread.
+ * The page that Prometheus reads: made anew each time it is asked for. Its sources must not wait for a slot's lock, a disk or another
+ * thread. The page is needed most when these hang, and the health checks run on the same thread.
  */
 public final class MetricsPage {
 
@@ -100,7 +100,8 @@ public final class MetricsPage {
         }
         String completeMs = figures.text("following_complete_up_to_ms");
         if (!completeMs.isEmpty()) {
-            page.gauge("granary_standby_complete_timestamp_seconds", "The standby has all writes from before this time; 0 if it was never complete")
+            page.gauge("granary_standby_complete_timestamp_seconds",
+                    "The standby has all writes from before this time; 0 if it was never complete")
                     .add(Long.parseLong(completeMs) / 1000);
         }
     }

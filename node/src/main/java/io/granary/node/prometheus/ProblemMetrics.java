@@ -30,12 +30,14 @@ final class ProblemMetrics {
         }
         Map<Labels, Extent> series = new LinkedHashMap<>();
         problems.forEach(open -> series.merge(
-                new Labels(open.problem().code(), open.problem().effect()), new Extent(open.sinceMs(), open.problem().slots()), Extent::plus));
+                new Labels(open.problem().code(), open.problem().effect()), new Extent(open.sinceMs(), open.problem().slots()),
+                Extent::plus));
         series.forEach((labels, extent) -> {
             String[] pairs = {"code", labels.code().label(), "effect", labels.effect().label()};
             page.gauge("granary_problem_since_timestamp_seconds", "Unix time at which the node noticed a problem that still lasts")
                     .add(extent.sinceMs() / 1000, pairs);
-            page.gauge("granary_problem_slots", "The number of slots whose clients suffer from a problem").add(extent.slots().size(), pairs);
+            page.gauge("granary_problem_slots", "The number of slots whose clients suffer from a problem")
+                    .add(extent.slots().size(), pairs);
         });
     }
 }

@@ -1,6 +1,9 @@
 package io.granary.node.prometheus;
 
-/** The standalone servers inside a cluster from the second one on. The first one has plain fields in INFO, which {@link ExportedNames} lists. */
+/**
+ * The standalone servers inside a cluster from the second one on. The first one has plain fields in INFO, which {@link ExportedNames}
+ * lists.
+ */
 final class StandaloneMetrics {
 
     private StandaloneMetrics() {}

@@ -34,7 +34,9 @@ final class ArrivingSubscribers {
     /** A message that follows so soon to a channel where one has waited in vain does not wait. */
     private static final int AGAIN_MS = 5;
 
-    /** After so many waits in vain, one after the other, at most one message in a second waits: the programs publish without subscribers. */
+    /**
+     * After so many waits in vain, one after the other, at most one message in a second waits: the programs publish without subscribers.
+     */
     private static final int IN_VAIN_MAX = 10;
     private static final int REST_MS = 1000;
 

@@ -8,8 +8,8 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * The clients that play the script at one node. Rare requests come first, and then between the frequent ones. The second compiler leaves out
- * each branch that it has not seen, and the JVM discards the compiled code when a request takes such a branch.
+ * The clients that play the script at one node. Rare requests come first, and then between the frequent ones. The second compiler leaves
+ * out each branch that it has not seen, and the JVM discards the compiled code when a request takes such a branch.
  */
 public final class Cast implements Closeable {
 

@@ -140,7 +140,8 @@ public final class Handshake {
         Question question = open.remove();
         return switch (question) {
             case PING -> afterPing(line);
-            case AUTH -> line.startsWith("-") && !Login.isHarmless(line) ? new Step.Refuse("Unable to AUTH to MASTER: " + line) : Step.Wait.FOR_MORE;
+            case AUTH -> line.startsWith("-") && !Login.isHarmless(line)
+                    ? new Step.Refuse("Unable to AUTH to MASTER: " + line) : Step.Wait.FOR_MORE;
             case LISTENING_PORT, IP_ADDRESS, CAPA, VERSION -> afterWord(question, line);
             case NODE_ID -> afterNodeId(line);
             case PSYNC -> afterPsync(line);

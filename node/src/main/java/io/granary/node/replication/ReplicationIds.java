@@ -49,7 +49,10 @@ public record ReplicationIds(String id, List<Former> former, String inherited) {
         return new ReplicationIds(id, former, ancestors);
     }
 
-    /** The latest former IDs, also from before a restart or a full sync: {@code ID=end,ID=end}. They tell a standby that its copy is no better. */
+    /**
+     * The latest former IDs, also from before a restart or a full sync: {@code ID=end,ID=end}. They tell a standby that its copy is no
+     * better.
+     */
     public String ancestors() {
         return Stream.concat(former.stream().map(each -> each.id() + "=" + each.end()), Stream.of(inherited.split(",")))
                 .filter(each -> !each.isEmpty()).limit(ANCESTORS_MAX).collect(Collectors.joining(","));

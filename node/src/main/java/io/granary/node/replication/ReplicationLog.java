@@ -135,8 +135,8 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     /**
-     * As {@link #databaseInFile}, but also if this primary's next change would select a database again. A node's own files need this: the node may
-     * become a replica before it writes, and its primary's stream then continues without a selection.
+     * As {@link #databaseInFile}, but also if this primary's next change would select a database again. A node's own files need this: the
+     * node may become a replica before it writes, and its primary's stream then continues without a selection.
      */
     public int lastDatabaseInFile() {
         lock.lock();

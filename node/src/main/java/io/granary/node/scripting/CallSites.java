@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the commands that Lua code can call, and where their keys come from.
  *
- * <p>Globals and libraries are read-only, so code reaches {@code redis.call} and {@code KEYS} only by their names or by reflection. This class
- * follows them through local variables that are never assigned again. A value that goes anywhere else escapes. If {@code redis.call} escapes, the
- * code may call anything. If {@code KEYS} escapes, the code may change its elements.
+ * <p>Globals and libraries are read-only, so code reaches {@code redis.call} and {@code KEYS} only by their names or by reflection. This
+ * class follows them through local variables that are never assigned again. A value that goes anywhere else escapes. If {@code redis.call}
+ * escapes, the code may call anything. If {@code KEYS} escapes, the code may change its elements.
  */
 final class CallSites {
 
@@ -88,7 +88,8 @@ final class CallSites {
                 visit(loop.step(), loop.body());
             }
             case Statement.GenericFor loop -> {
-                if (loop.values().size() == 1 && loop.values().getFirst() instanceof Expression.Call call && passesKeys(call, Origin.ITERATION)) {
+                if (loop.values().size() == 1 && loop.values().getFirst() instanceof Expression.Call call
+                        && passesKeys(call, Origin.ITERATION)) {
                     declare(loop.variables(), 1, Origin.KEY);
                 } else {
                     escape(loop.values());

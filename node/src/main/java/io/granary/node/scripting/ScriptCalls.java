@@ -62,7 +62,10 @@ final class ScriptCalls {
     private final BitSet undeclared = new BitSet();
     private int database;
     private boolean wrote;
-    /** The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two writes. */
+    /**
+     * The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two
+     * writes.
+     */
     private @Nullable ClusterView view;
 
     ScriptCalls(ScriptExecution execution) {
@@ -122,7 +125,9 @@ final class ScriptCalls {
         execution.begin(caller, call.nowMs());
     }
 
-    /** The slot of the keys that the client has declared. As in Redis, a script without {@code allow-cross-slot-keys} may use no other one. */
+    /**
+     * The slot of the keys that the client has declared. As in Redis, a script without {@code allow-cross-slot-keys} may use no other one.
+     */
     private int declaredSlot(Request request) {
         int found = router.slotOf(request, services.table().find(request));
         return found < 0 ? Router.NO_KEYS : found;

@@ -12,10 +12,12 @@ import java.util.Deque;
 /**
  * The locks that a script takes beside the lock of its declared keys. It keeps them until it ends, so it is atomic.
  *
- * <p>BACKGROUND. Two scripts that have written, and that each need the other's slot, can neither go on nor go back. So they must not both begin.
+ * <p>BACKGROUND. Two scripts that have written, and that each need the other's slot, can neither go on nor go back. So they must not both
+ * begin.
  *
- * <p>BEHAVIOR. A script that may leave its slot ({@link ScriptReach}) begins only with the {@link LockingPermit}. Such scripts run one after
- * the other, and beside all other scripts and commands. A client that waits for the permit holds no lock and does not delay its event loop.
+ * <p>BEHAVIOR. A script that may leave its slot ({@link ScriptReach}) begins only with the {@link LockingPermit}. Such scripts run one
+ * after the other, and beside all other scripts and commands. A client that waits for the permit holds no lock and does not delay its event
+ * loop.
  */
 final class ScriptLocks {
 
@@ -53,7 +55,8 @@ final class ScriptLocks {
     /**
      * Takes the lock of a slot.
      *
-     * @param mustFinish whether the script or its transaction may have written. Then it waits even for a busy script; otherwise it gets BUSY
+     * @param mustFinish whether the script or its transaction may have written. Then it waits even for a busy script; otherwise it gets
+     *     BUSY
      */
     void lock(int slot, boolean mustFinish, ScriptWatch watch) {
         StripeLock lock = keyspace.lock(slot);
@@ -95,7 +98,9 @@ final class ScriptLocks {
         }
     }
 
-    /** Serves the clients that wait for keys of the locked slots. A transaction gets the locks instead, because EXEC appends the changes. */
+    /**
+     * Serves the clients that wait for keys of the locked slots. A transaction gets the locks instead, because EXEC appends the changes.
+     */
     void finish(NodeCall script, ScriptExecution execution) {
         if (script.inTransaction()) {
             taken.forEach(script.caller().transaction()::keepLocked);

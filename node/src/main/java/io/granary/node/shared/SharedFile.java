@@ -76,7 +76,9 @@ final class SharedFile {
                 + problem.getMessage() + ". If you remove the file, this node gets them from the other nodes.");
     }
 
-    /** The changes that clients have made while the nodes formed a cluster. They are in a file of their own, which lasts until it is formed. */
+    /**
+     * The changes that clients have made while the nodes formed a cluster. They are in a file of their own, which lasts until it is formed.
+     */
     SharedDocument changes() throws StartFailure {
         try {
             return disk.exists(changes) ? DocumentText.parse(disk.read(changes)) : SharedDocument.EMPTY;

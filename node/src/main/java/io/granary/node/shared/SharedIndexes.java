@@ -132,7 +132,9 @@ public final class SharedIndexes {
         change(SharedKind.DICTIONARY, name, timeoutMs, change);
     }
 
-    /** If two nodes change a list at the same time, the later change wins. The other node sees this when both have met, and repeats its own. */
+    /**
+     * If two nodes change a list at the same time, the later change wins. The other node sees this when both have met, and repeats its own.
+     */
     private void change(SharedKind kind, String name, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
         for (int i = 0; i < TRIES && sharing.change(kind, name, change); i++) {
             apply();

@@ -248,7 +248,8 @@ final class SharedNodes {
         ahead.removeIf(id -> {
             NodeView node = cluster.view().node(id);
             String theirs = versions.getOrDefault(id, "");
-            return node == null || node.is(NodeFlag.FAIL) || !theirs.isEmpty() && (known.contains(theirs) || theirs.equals(sharing.document().version()));
+            return node == null || node.is(NodeFlag.FAIL)
+                    || !theirs.isEmpty() && (known.contains(theirs) || theirs.equals(sharing.document().version()));
         });
         return !ahead.isEmpty();
     }

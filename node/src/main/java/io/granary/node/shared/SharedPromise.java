@@ -65,7 +65,8 @@ public final class SharedPromise implements ProblemSource {
     public List<Command<NodeCall>> commands() {
         return Command.family(Group.CLUSTER,
                 Command.of("CLUSTER PROMISE", "<OFF | PREPARING | ON | ZONES>", this::set)
-                        .doc("Granary 0.3.0", "O(1)", "Changes what the whole cluster promises. `granary promise` takes these steps safely.")
+                        .doc("Granary 0.3.0", "O(1)",
+                                "Changes what the whole cluster promises. `granary promise` takes these steps safely.")
                         .flags(ADMIN, NOSCRIPT, STALE, NO_MULTI));
     }
 

@@ -186,7 +186,8 @@ final class SharedState {
         boolean joins = other.isOfCluster() && !before.isOfCluster();
         SharedDocument merged = joins ? other.with(since().entries()) : before.merge(other);
         for (SharedEntry lost : (joins ? before : phase.brought()).missingIn(merged)) {
-            log.warning("Not taken over from this node, because " + (joins ? "its cluster has a state already" : "another node has a later one")
+            log.warning("Not taken over from this node, because "
+                    + (joins ? "its cluster has a state already" : "another node has a later one")
                     + ": " + lost.kind() + " " + ConfigLine.quoted(lost.name()));
         }
         current = new Content(merged, current.alone());

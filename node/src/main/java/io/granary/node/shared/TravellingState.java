@@ -55,7 +55,8 @@ public final class TravellingState {
             try {
                 return new Exported(DocumentText.parse(text));
             } catch (MalformedDocumentException problem) {
-                throw new IOException("the users, functions and settings of the active site cannot be used: " + problem.getMessage(), problem);
+                throw new IOException("the users, functions and settings of the active site cannot be used: " + problem.getMessage(),
+                        problem);
             }
         }
 
@@ -209,7 +210,9 @@ public final class TravellingState {
         return own.content().equals(wanted.content()) && (kind == SharedKind.SETTING || !own.stamp().equals(OF_FILES));
     }
 
-    /** Whether an entry that the active site lacks has to go. The users in the files of this site stay, as do settings of a later version. */
+    /**
+     * Whether an entry that the active site lacks has to go. The users in the files of this site stay, as do settings of a later version.
+     */
     private static boolean isSurplus(SharedKind kind, SharedEntry own) {
         return !own.isDeleted() && kind != SharedKind.SETTING && !(kind == SharedKind.USER && own.stamp().equals(OF_FILES));
     }

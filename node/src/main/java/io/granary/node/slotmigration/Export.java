@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * COMMIT                   the target claims the slots
  * </pre>
  *
- * If the target or the majority is late, the writes go on, and the source begins again at SYNC: the target keeps its copy. Any other failure
- * before the grant ends the migration here. The target then loses the connection and removes the data.
+ * If the target or the majority is late, the writes go on, and the source begins again at SYNC: the target keeps its copy. Any other
+ * failure before the grant ends the migration here. The target then loses the connection and removes the data.
  */
 final class Export implements Runnable {
 
@@ -243,7 +243,8 @@ final class Export implements Runnable {
         }
         try (NodeConnection asking = services.nodes().open(target)) {
             String status = asking.order(REASON_MS_MAX, "CLUSTER", "SYNCSLOTS", "STATUS", "NAME", job.name());
-            boolean refused = status.startsWith(SlotMigrations.FAILED) && !status.startsWith(SlotMigrations.FAILED + Import.CONNECTION_LOST);
+            boolean refused = status.startsWith(SlotMigrations.FAILED)
+                    && !status.startsWith(SlotMigrations.FAILED + Import.CONNECTION_LOST);
             return refused ? status.substring(SlotMigrations.FAILED.length()) : null;
         } catch (IOException _) {
             return null;   // the lost connection is the reason then

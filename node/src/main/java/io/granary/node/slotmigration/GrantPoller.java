@@ -19,7 +19,10 @@ final class GrantPoller {
     private static final long RETRY_MS = 20;
     private static final long RETRY_MS_MAX = 1000;
 
-    /** After this time without an answer, the present primary of the shard is asked. It may be another node now, and writes to the slots wait. */
+    /**
+     * After this time without an answer, the present primary of the shard is asked. It may be another node now, and writes to the slots
+     * wait.
+     */
     private static final int ANSWER_MS = 5000;
 
     private final MigrationServices services;

@@ -280,11 +280,11 @@ final class Import implements StreamSource {
     }
 
     /**
-     * Runs a task when the changes that were applied so far are safe: the source deletes its copy of the data afterwards. All online replicas have
-     * to have them, and the append-only file.
+     * Runs a task when the changes that were applied so far are safe: the source deletes its copy of the data afterwards. All online
+     * replicas have to have them, and the append-only file.
      *
-     * @param onDisk whether an fsync has to follow. A power failure may take back the last second of writes, but not data that the source has
-     *     had for long
+     * @param onDisk whether an fsync has to follow. A power failure may take back the last second of writes, but not data that the source
+     *     has had for long
      */
     private void whenSafe(boolean onDisk, Runnable then) {
         if (!services.propagation().active()) {
@@ -497,8 +497,10 @@ final class Import implements StreamSource {
             // the connection proves nothing: it stays open if the source has lost its power
             askedNanos = services.clock().nanos();
             workers.run(this::askSource);
-        } else if ((phase == Phase.RECEIVING || phase == Phase.PREPARING) && services.clock().nanos() - heardNanos > settings.patienceNanos()) {
-            fail(throttle.replicasLag() ? REPLICAS_BEHIND : throttle.fileLags() ? NOT_SAFE : "Timed out after too long with no interaction");
+        } else if ((phase == Phase.RECEIVING || phase == Phase.PREPARING)
+                && services.clock().nanos() - heardNanos > settings.patienceNanos()) {
+            fail(throttle.replicasLag() ? REPLICAS_BEHIND : throttle.fileLags()
+                    ? NOT_SAFE : "Timed out after too long with no interaction");
         }
     }
 

@@ -151,7 +151,8 @@ final class RecordImporter implements AutoCloseable {
             int valueLength = bytes.get(INT, at + PackedRecords.VALUE_LENGTH);
             long next = at + HEAD_BYTES + keyLength + valueLength;
             boolean whole = keyLength >= 0 && valueLength >= 0 && next <= end;
-            if (whole && (!keyspace.numbers().areDistributed(store.database()) || Slot.of(bytes, at + HEAD_BYTES, keyLength) == store.slot())) {
+            if (whole && (!keyspace.numbers().areDistributed(store.database())
+                    || Slot.of(bytes, at + HEAD_BYTES, keyLength) == store.slot())) {
                 return next;
             }
         }

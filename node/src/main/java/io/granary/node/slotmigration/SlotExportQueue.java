@@ -269,7 +269,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         return largeValues;
     }
 
-    /** Sends a large value in parts: first an empty value of its type and encoding, then each leaf as data to append. A string has pieces. */
+    /**
+     * Sends a large value in parts: first an empty value of its type and encoding, then each leaf as data to append. A string has pieces.
+     */
     private final class LargeValues implements LargeValueVisitor {
 
         /** Whether the target and its replicas have the feature level of LOADPARTS. Then the target also knows all forms of values. */

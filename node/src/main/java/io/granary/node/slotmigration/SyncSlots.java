@@ -217,7 +217,8 @@ final class SyncSlots {
 
     /** The options after a subcommand, in any order. */
     private record Words(
-            @Nullable String source, @Nullable String target, long sourceEpoch, String name, long epoch, long level, @Nullable SlotSet slots) {
+            @Nullable String source, @Nullable String target, long sourceEpoch, String name, long epoch, long level,
+            @Nullable SlotSet slots) {
 
         static Words of(Request request) {
             String source = null;

@@ -8,8 +8,8 @@ import io.granary.slots.packed.PackedElement;
 import java.util.function.Consumer;
 
 /**
- * Collects the parts of a large value whose type has a {@linkplain ValueKind#hasNewForm new form}, and divides its known form into parts again. So
- * the target of a slot move may have an older version.
+ * Collects the parts of a large value whose type has a {@linkplain ValueKind#hasNewForm new form}, and divides its known form into parts
+ * again. So the target of a slot move may have an older version.
  */
 final class WholeValue implements AutoCloseable {
 

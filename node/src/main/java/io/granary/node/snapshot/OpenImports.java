@@ -3,8 +3,8 @@ package io.granary.node.snapshot;
 import java.util.List;
 
 /**
- * The imports of slots that have begun in the replication stream and have not ended. A snapshot names them, because their keys are incomplete.
- * All slots are locked during each call.
+ * The imports of slots that have begun in the replication stream and have not ended. A snapshot names them, because their keys are
+ * incomplete. All slots are locked during each call.
  */
 public interface OpenImports {
 

@@ -13,7 +13,8 @@ import io.granary.slots.command.FeatureLevel;
  * @param level the feature level of the readers. The snapshot fails at a value that needs a higher level
  * @param databases how many databases of the cluster the readers have. The snapshot fails at a key of another one
  * @param standaloneServer the standalone server whose data it contains, in the form of a server without a cluster: its databases have the
- *     numbers that its clients use, and keys have no protection from eviction, which other servers do not know; otherwise {@link #NO_SERVER}
+ *     numbers that its clients use, and keys have no protection from eviction, which other servers do not know; otherwise
+ *     {@link #NO_SERVER}
  */
 public record RdbForm(
         int version, boolean data, boolean aofBase, boolean commands, FeatureLevel level, int databases, int standaloneServer) {

@@ -41,7 +41,9 @@ final class DepartureOrder {
     private @Nullable String sentScripts;
     /** The connection of this client, while it is on its way. */
     private @Nullable Channel carrier;
-    /** Whether all subscribers have left. There are no new ones until a client comes, because the present ones run no more requests here. */
+    /**
+     * Whether all subscribers have left. There are no new ones until a client comes, because the present ones run no more requests here.
+     */
     private boolean subscribersLeft;
     private boolean looking;
     private boolean progress;

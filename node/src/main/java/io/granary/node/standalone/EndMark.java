@@ -25,7 +25,8 @@ final class EndMark {
     private int held;
 
     /**
-     * A new mark. It ends with the ID of the node that passes the client on: an owner of release 0.2 would refuse that as a further argument.
+     * A new mark. It ends with the ID of the node that passes the client on: an owner of release 0.2 would refuse that as a further
+     * argument.
      *
      * @param word at least 23 random letters and digits
      */

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connections to the owner of a standalone server that wait for the next clients of this node. So the first request of a new client
- * reaches the owner about as fast as those of the other clients. Programs rely on that: they send SUBSCRIBE on a new connection, and PUBLISH
- * on another one a millisecond later. Only the event loop of the server uses this class.
+ * reaches the owner about as fast as those of the other clients. Programs rely on that: they send SUBSCRIBE on a new connection, and
+ * PUBLISH on another one a millisecond later. Only the event loop of the server uses this class.
  */
 final class PreparedConnections {
 

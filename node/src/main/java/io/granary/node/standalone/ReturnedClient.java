@@ -3,8 +3,8 @@ package io.granary.node.standalone;
 import io.netty.buffer.ByteBuf;
 
 /**
- * What the former owner of the server returns of a client: a line with the length of the requests and the state of the session, and then the
- * requests that have not run. See {@link Departure}.
+ * What the former owner of the server returns of a client: a line with the length of the requests and the state of the session, and then
+ * the requests that have not run. See {@link Departure}.
  */
 final class ReturnedClient {
 

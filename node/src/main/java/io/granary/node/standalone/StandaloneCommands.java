@@ -59,7 +59,8 @@ public final class StandaloneCommands {
 
     public List<Command<NodeCall>> table() {
         return List.of(
-                Command.of("CLUSTER STANDALONE", "version [server] client-address encrypted [mark [USER username | STATE state]]", this::join)
+                Command.of("CLUSTER STANDALONE",
+                        "version [server] client-address encrypted [mark [USER username | STATE state]]", this::join)
                         .group(Group.CLUSTER)
                         .doc("Granary 0.1.0", "O(1)", "An internal command. Makes the connection that of a client of a standalone server.")
                         .flags(ADMIN, NO_ASYNC_LOADING, NO_MULTI, NOSCRIPT, STALE, SKIP_SLOWLOG),

@@ -66,7 +66,8 @@ public final class StandaloneServers {
         }
         FileShortage shortage = now == null ? null : FileShortage.of(registry, now.ownedBy(now.myself()));
         if (shortage != null) {
-            report.add(Problem.of(ProblemCode.FILES_SCARCE, Effect.AT_RISK, shortage.cause()).fact("missing-files", shortage.missingFiles()));
+            report.add(Problem.of(ProblemCode.FILES_SCARCE, Effect.AT_RISK, shortage.cause())
+                    .fact("missing-files", shortage.missingFiles()));
         }
     }
 
@@ -97,7 +98,8 @@ public final class StandaloneServers {
             List<ClientSession> clients = isHere(server) ? List.of() : clients(server);
             if (!clients.isEmpty()) {
                 int left = server;
-                // All clients of a server have one event loop. None of them may run a request when the first has left: PUBLISH would miss it.
+                // All clients of a server have one event loop. None of them may run a request when the first has left: PUBLISH would miss
+                // it.
                 clients.getFirst().channel().eventLoop().execute(() -> clients(left).forEach(ClientSession::leave));
             }
         }

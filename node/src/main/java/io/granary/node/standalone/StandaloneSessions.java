@@ -162,8 +162,8 @@ public final class StandaloneSessions {
     }
 
     /**
-     * The most bytes of requests that another node may give back with a client: its scripts, subscriptions and queued commands, what waited there
-     * for its turn, and what arrived there meanwhile.
+     * The most bytes of requests that another node may give back with a client: its scripts, subscriptions and queued commands, what waited
+     * there for its turn, and what arrived there meanwhile.
      */
     long returnedBytesMax() {
         return 2 * (SCRIPT_BYTES_MAX + Math.min(Integer.MAX_VALUE, registry.inputBytesMax(true)));

@@ -106,7 +106,8 @@ final class Upstream extends ChannelInboundHandlerAdapter {
             if (end.found()) {
                 left = new ReturnedClient(context.alloc().directBuffer(), join.returnedBytesMax());
                 join.pause();
-                // The last replies may have filled the client's buffer, so that this connection was not to be read until the client goes on.
+                // The last replies may have filled the client's buffer, so that this connection was not to be read until the client goes
+                // on.
                 context.channel().config().setAutoRead(true);
                 context.writeAndFlush(context.alloc().buffer(end.bytes().length).writeBytes(end.bytes()));
             }

@@ -6,8 +6,8 @@ import io.netty.channel.nio.NioIoHandler;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Makes event loops that use Java NIO. These work with Netty 4.2, which a server brings, and with Netty 4.1. A program that embeds nodes may
- * have Netty 4.1, for example because Spring Boot 3 or Quarkus 3 has chosen it. Then the nodes use no other event loops.
+ * Makes event loops that use Java NIO. These work with Netty 4.2, which a server brings, and with Netty 4.1. A program that embeds nodes
+ * may have Netty 4.1, for example because Spring Boot 3 or Quarkus 3 has chosen it. Then the nodes use no other event loops.
  */
 public final class NioEventLoops {
 

@@ -35,7 +35,8 @@ final class FileStamps {
             }
             // the time of a folder does not change with the content of its files
             try (Stream<Path> inside = Files.list(file)) {
-                return inside.filter(Files::isRegularFile).sorted().map(each -> each.getFileName() + " " + stamp(each)).collect(Collectors.joining(" "));
+                return inside.filter(Files::isRegularFile).sorted().map(each -> each.getFileName() + " " + stamp(each))
+                        .collect(Collectors.joining(" "));
             }
         } catch (IOException | UncheckedIOException _) {
             return "missing";

@@ -89,7 +89,8 @@ final class NativeTls {
             TlsSettings settings, Credentials own, Credentials outgoing, X509TrustManager trust, List<String> suites) {
         boolean usual = settings.ciphers().isEmpty() && settings.cipherSuites().isEmpty() && settings.dhParameters() == null
                 && settings.sessions().on() && PROTOCOLS.containsAll(settings.protocols()) && suites.containsAll(TlsContext.CIPHERS_OF_1_3)
-                && Stream.of(own.chain(), outgoing.chain(), trust.getAcceptedIssuers()).flatMap(Stream::of).allMatch(NativeTls::hasUsualKey);
+                && Stream.of(own.chain(), outgoing.chain(), trust.getAcceptedIssuers()).flatMap(Stream::of)
+                        .allMatch(NativeTls::hasUsualKey);
         if (!usual || !OpenSsl.isAvailable() || !"BoringSSL".equals(OpenSsl.versionString())) {
             return null;
         }

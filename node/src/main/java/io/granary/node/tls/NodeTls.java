@@ -191,7 +191,8 @@ public final class NodeTls implements AutoCloseable {
         String asClient = forCluster() || !clientCertificates.is("no") ? known.refusal(true) : null;
         String beginning = "has a certificate that other nodes will refuse ";
         return asServer != null ? beginning + "when they connect (" + asServer + ")"
-                : asClient != null ? beginning + "when it connects (" + asClient + "). It needs one for clients, or tls-client-cert-file" : null;
+                : asClient != null ? beginning + "when it connects (" + asClient + "). It needs one for clients, or tls-client-cert-file"
+                : null;
     }
 
     /** The certificates for new connections; null if no connection uses TLS. */

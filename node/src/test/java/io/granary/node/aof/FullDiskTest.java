@@ -102,7 +102,8 @@ class FullDiskTest {
             assertThat(reply).isEqualTo("UNCONFIRMED The command has run, but its changes may be lost: Errors writing to the AOF file: "
                     + "No space left on device");
             assertThat(client.ask("EXISTS", "k" + acknowledged).text()).isEqualTo("1");
-            assertThat(client.ask("SET", "refused", "1").text()).isEqualTo("MISCONF Errors writing to the AOF file: No space left on device");
+            assertThat(client.ask("SET", "refused", "1").text())
+                    .isEqualTo("MISCONF Errors writing to the AOF file: No space left on device");
             assertThat(client.ask("EXISTS", "none").text()).isEqualTo("0");
             assertThat(info(client, "aof_last_write_status")).isEqualTo("err");
             assertThat(info(client, "aof_last_write_error")).isEqualTo("No space left on device");

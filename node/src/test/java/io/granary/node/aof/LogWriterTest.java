@@ -233,7 +233,9 @@ class LogWriterTest {
         assertThat(second.syncedOffset()).isEqualTo(log.offset());
     }
 
-    /** Breaks the first file while a rewrite runs. The manifest already names the second file, but changes are missing between the files. */
+    /**
+     * Breaks the first file while a rewrite runs. The manifest already names the second file, but changes are missing between the files.
+     */
     private LogCopy breakTheFileBeforeTheNext() throws IOException {
         disk.mayStart.drainPermits();
         start("always");

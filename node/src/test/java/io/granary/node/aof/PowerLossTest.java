@@ -114,7 +114,8 @@ class PowerLossTest {
     private void start(Path directory, Disk disk, String directives) throws IOException, StartFailure {
         int port = NodePorts.next();
         Configuration configuration = Configuration.of(Stream.concat(Stream.of(directives.split(" ")), Stream.of("--bind", "127.0.0.1",
-                "--port", Integer.toString(port), "--dir", directory.toString(), "--save", "", "--io-threads", "1")).toArray(String[]::new));
+                "--port", Integer.toString(port), "--dir", directory.toString(), "--save", "", "--io-threads", "1"))
+                .toArray(String[]::new));
         node = new Node(configuration, NodeLog.open(configuration, System.out), Surroundings.MACHINE.with(disk), new Shutdown());
         node.start();
         client = Connection.to(port);

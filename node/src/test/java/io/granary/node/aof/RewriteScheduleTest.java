@@ -24,7 +24,8 @@ class RewriteScheduleTest {
         }
     };
     private final RewriteSchedule schedule = new RewriteSchedule(
-            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), () -> slotsArrive, clock, NodeLog.silent());
+            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), () -> slotsArrive, clock,
+            NodeLog.silent());
 
     @Test
     void aRewriteIsDueWhenTheFilesHaveDoubled() {

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code maxmemory-clients}: the clients with the largest buffers go if all together need too much memory. A buffer is up to twice as large as
- * its content. The sizes here give the same result in every case.
+ * {@code maxmemory-clients}: the clients with the largest buffers go if all together need too much memory. A buffer is up to twice as large
+ * as its content. The sizes here give the same result in every case.
  */
 class ClientEvictionTest {
 
@@ -32,7 +32,8 @@ class ClientEvictionTest {
     }
 
     private static List<String> names(Connection operator) {
-        return Pattern.compile(" name=(\\w+)").matcher(operator.ask("CLIENT", "LIST").text()).results().map(found -> found.group(1)).toList();
+        return Pattern.compile(" name=(\\w+)").matcher(operator.ask("CLIENT", "LIST").text()).results()
+                .map(found -> found.group(1)).toList();
     }
 
     private static long receivedBytes(Connection operator) {

@@ -73,7 +73,8 @@ final class ClusterBusTest {
             new SourceAddress(Configuration.initial()),
             PeerNetwork.DIRECT,
             new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent(), TestFaults.threads()),
-            new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
+            new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null,
+                    _ -> false),
             new BusGuard(Configuration.initial(), () -> null, Clock.SYSTEM, NodeLog.silent()),
             new Complaints("%d more", NodeLog.silent(), Clock.SYSTEM),
             NodeLog.silent(), TestFaults.threads());

@@ -167,7 +167,8 @@ class MemoryGroupsTest {
 
     @Test
     void aFullMemoryTakesNothingFromTheReserveOfAnotherGroup() {
-        start("--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru", "--memory-group", "queue pattern q:* reserve 1mb policy noeviction");
+        start("--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru",
+                "--memory-group", "queue pattern q:* reserve 1mb policy noeviction");
         for (int i = 0; i < 6_000; i++) {
             assertThat(client.cli("SET", "k" + i, VALUE)).isEqualTo("OK");
         }

@@ -68,7 +68,8 @@ class PauseBarrierTest {
     @Test
     void aBlockedClientClaimsNothingDuringThePause() {
         LateClock clock = new LateClock();
-        try (TestNode node = TestNode.startAt(clock); Connection operator = Connection.raw(node); Connection blocked = Connection.raw(node)) {
+        try (TestNode node = TestNode.startAt(clock); Connection operator = Connection.raw(node);
+                Connection blocked = Connection.raw(node)) {
             operator.cli("XADD", "stream", "1-0", "field", "a");
             operator.cli("XGROUP", "CREATE", "stream", "group", "0");
             operator.cli("XREADGROUP", "GROUP", "group", "alice", "STREAMS", "stream", ">");

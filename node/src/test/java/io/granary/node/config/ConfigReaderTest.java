@@ -169,7 +169,8 @@ class ConfigReaderTest {
             Path file = Files.write(folder.resolve(charset + ".conf"), ("\ufeff" + text).getBytes(charset));
             Configuration read = Configuration.of(file.toString());
             assertThat(read.number("port").value()).isEqualTo(7001);
-            assertThat(read.text("requirepass").raw().getBytes(StandardCharsets.ISO_8859_1)).isEqualTo("größe".getBytes(StandardCharsets.UTF_8));
+            assertThat(read.text("requirepass").raw().getBytes(StandardCharsets.ISO_8859_1))
+                    .isEqualTo("größe".getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -41,7 +41,8 @@ class ConfigRewriteTest {
                 slave-read-only   yes
                 """);
         Configuration configuration = read(file, "--dir", folder.toString(), "--databases", "4", "--requirepass", "of this node");
-        configuration.set(List.of("maxmemory", "3mb", "timeout", "7", "masterauth", "a \"b\"", "save", "60 1 70 2", "last-backup", "17"), false);
+        configuration.set(List.of("maxmemory", "3mb", "timeout", "7", "masterauth", "a \"b\"", "save", "60 1 70 2", "last-backup", "17"),
+                false);
         configuration.rewrite();
         assertThat(Files.readString(file)).isEqualTo("""
                 # A node

@@ -49,7 +49,8 @@ final class ConfigurationReference {
             List<Directive> effective = part.table().stream().filter(Directive::isEffective).toList();
             part.table().stream().filter(directive -> !directive.isEffective()).forEach(ineffective::add);
             if (!effective.isEmpty()) {
-                page.append("\n## ").append(part.title()).append("\n\n| directive | values | default | CONFIG SET | what it is |\n|---|---|---|---|---|\n");
+                page.append("\n## ").append(part.title())
+                        .append("\n\n| directive | values | default | CONFIG SET | what it is |\n|---|---|---|---|---|\n");
                 effective.forEach(directive -> appendRow(page, directive));
             }
         }

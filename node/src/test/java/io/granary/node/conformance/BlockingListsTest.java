@@ -124,8 +124,8 @@ class BlockingListsTest extends WithWaitingClients {
     @Test
     void clientUnblockEndsTheWait() {
         Connection client = waits("BLPOP", "list", "0");
-        String id = writer.request("CLIENT", "LIST").frame().text().lines().filter(line -> line.contains("cmd=blpop")).findFirst().orElseThrow()
-                .replaceFirst(".*?id=(\\d+) .*", "$1");
+        String id = writer.request("CLIENT", "LIST").frame().text().lines()
+                .filter(line -> line.contains("cmd=blpop")).findFirst().orElseThrow().replaceFirst(".*?id=(\\d+) .*", "$1");
         assertThat(writer.cli("CLIENT", "UNBLOCK", id, "ERROR")).isEqualTo("(integer) 1");
         assertThat(client.reply()).isEqualTo("(error) UNBLOCKED client unblocked via CLIENT UNBLOCK");
         assertThat(writer.request("INFO", "errorstats").frame().text()).contains("errorstat_UNBLOCKED:count=1");

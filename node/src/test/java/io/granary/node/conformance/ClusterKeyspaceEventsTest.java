@@ -57,7 +57,8 @@ class ClusterKeyspaceEventsTest {
     @Simulated
     void eachEventReachesASubscriberOfAnyNodeOnce() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, EVENTS);
-                Connection everything = Connection.raw(cluster.node(0).port()); Connection atReplica = Connection.raw(cluster.node(3).port())) {
+                Connection everything = Connection.raw(cluster.node(0).port());
+                Connection atReplica = Connection.raw(cluster.node(3).port())) {
             everything.cli("PSUBSCRIBE", "__keyevent@0__:*");
             atReplica.cli("SUBSCRIBE", "__keyevent@0__:set");
             awaitInterest(cluster, everything);

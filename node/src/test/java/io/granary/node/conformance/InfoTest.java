@@ -41,7 +41,8 @@ class InfoTest {
     @Test
     @Tag("system")
     void everyFieldOfRedisServerIsHereInItsSection() {
-        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect(); Connection ours = NODE.get().connect()) {
+        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect();
+                Connection ours = NODE.get().connect()) {
             for (Connection server : List.of(theirs, ours)) {
                 server.ask("SET", "a", "1");
                 server.ask("NOSUCH");
@@ -153,12 +154,14 @@ class InfoTest {
     @Test
     @Tag("system")
     void theFieldsOfAClientAreThoseOfRedisInItsOrder() {
-        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect(); Connection ours = NODE.get().connect()) {
+        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect();
+                Connection ours = NODE.get().connect()) {
             assertThat(fieldsOfClient(ours)).containsSubsequence(fieldsOfClient(theirs));
         }
     }
 
     private static List<String> fieldsOfClient(Connection client) {
-        return Stream.of(client.ask("CLIENT", "INFO").text().strip().split(" ")).map(field -> field.substring(0, field.indexOf('='))).toList();
+        return Stream.of(client.ask("CLIENT", "INFO").text().strip().split(" "))
+                .map(field -> field.substring(0, field.indexOf('='))).toList();
     }
 }

@@ -160,6 +160,7 @@ class ShardChannelsTest {
     }
 
     private static String currentEpoch(Connection node) {
-        return node.ask("CLUSTER", "INFO").text().lines().filter(line -> line.startsWith("cluster_current_epoch:")).findFirst().orElseThrow();
+        return node.ask("CLUSTER", "INFO").text().lines()
+                .filter(line -> line.startsWith("cluster_current_epoch:")).findFirst().orElseThrow();
     }
 }

@@ -45,7 +45,8 @@ final class SourceAddressTest {
     void soDoTheConnectionsOfTheBus() {
         String[] clustered = {"--cluster-enabled", "yes"};
         try (TestNode one = TestNode.start(clustered); Connection connection = one.connect();
-                TestNode other = TestNode.start("--cluster-enabled", "yes", "--bind-source-addr", SOURCE, "--bind", "127.0.0.1 " + SOURCE)) {
+                TestNode other = TestNode.start("--cluster-enabled", "yes", "--bind-source-addr", SOURCE,
+                        "--bind", "127.0.0.1 " + SOURCE)) {
             connection.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(other.port()));
             await().until(() -> connection.ask("CLUSTER", "NODES").text().contains(" " + SOURCE + ":" + other.port() + "@"));
         }

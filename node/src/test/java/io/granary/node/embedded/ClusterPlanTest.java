@@ -69,7 +69,8 @@ class ClusterPlanTest {
     /** A new node answers LOADING until it has the shared settings of its cluster, such as the promise. */
     @Simulated
     void eachNodeServesClientsAfterTheStart() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-promise", "on", "--repl-diskless-sync-delay", "0")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-promise", "on",
+                "--repl-diskless-sync-delay", "0")) {
             for (int round = 0; round < 20; round++) {
                 assertThat(cluster.nodes()).map(node -> OneRequest.ask(node, "DBSIZE")).containsOnly("0");
             }

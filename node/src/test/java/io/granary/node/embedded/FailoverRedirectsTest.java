@@ -41,10 +41,11 @@ final class FailoverRedirectsTest {
                     other.ask("READONLY");
                     CompletableFuture<Frame> busy = CompletableFuture.supplyAsync(() -> other.ask("EVAL_RO", BUSY, "1", "{Qi}"), THREADS);
                     // a busy machine may need several attempts
-                    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(FAILOVER_MS)).until(() -> {
-                        operator.ask("CLUSTER", "FAILOVER");
-                        return busy.isDone() && successor.view().myself().isPrimary();
-                    });
+                    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(FAILOVER_MS))
+                            .until(() -> {
+                                operator.ask("CLUSTER", "FAILOVER");
+                                return busy.isDone() && successor.view().myself().isPrimary();
+                            });
                     assertThat(busy.join().text()).isEqualTo("1");
                 }
                 await().until(() -> cluster.nodes().stream().allMatch(node -> node.view().owner(0).id().equals(successor.id())));

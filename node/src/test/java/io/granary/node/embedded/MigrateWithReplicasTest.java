@@ -38,7 +38,8 @@ class MigrateWithReplicasTest {
 
             cuts.cut(cluster.node(0), cluster.node(3));
 
-            assertThat(client.ask("MIGRATE", "127.0.0.1", Integer.toString(other.node(0).port()), "{b}", "0", "5000").text()).isEqualTo("OK");
+            assertThat(client.ask("MIGRATE", "127.0.0.1", Integer.toString(other.node(0).port()), "{b}", "0", "5000").text())
+                    .isEqualTo("OK");
             assertThat(client.ask("WAIT", "1", "500").text()).isEqualTo("0");
         }
     }

@@ -179,7 +179,8 @@ class AbandonedImportTest {
             cluster.awaitCountedReplicas();
             cluster.p2.disk().syncMs(3000);
             int index = Simulation.lines().size();
-            assertThat(cluster.p3.accepts("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "16383", "16383", "NODE", cluster.p2.id().hex())).isTrue();
+            assertThat(cluster.p3.accepts("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "16383", "16383", "NODE", cluster.p2.id().hex()))
+                    .isTrue();
             Pause.ms(2000);
             cluster.p2.disk().full(true);
             DurableCluster.awaitLogged("State: failed", index);

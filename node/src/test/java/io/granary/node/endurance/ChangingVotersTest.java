@@ -12,8 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Slot moves change the set of voters by two, and a partition hides this from P2. P2 must not keep its lease from a majority of the old set,
- * while a majority of the new set elects its replica R2.
+ * Slot moves change the set of voters by two, and a partition hides this from P2. P2 must not keep its lease from a majority of the old
+ * set, while a majority of the new set elects its replica R2.
  */
 @Tag("system")
 class ChangingVotersTest {

@@ -286,8 +286,9 @@ class ClusterProblemsTest {
 
     /** Two of the shards have no replica, and say so. */
     private void awaitNoProblem() {
-        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port()))
-                .as("%s", node).allMatch(each -> each.code().equals(ProblemCode.ONE_COPY.label()) && each.nodes().isEmpty())));
+        Awaitility.await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port()))
+                        .as("%s", node).allMatch(each -> each.code().equals(ProblemCode.ONE_COPY.label()) && each.nodes().isEmpty())));
     }
 
     private static String address(DurableNode node) {

@@ -147,7 +147,8 @@ final class GossipWatch {
             }
             for (NodeView owner : view.nodes()) {
                 if (owner.configEpoch() > request.configEpoch()) {
-                    SlotSet certain = claimed.getOrDefault(owner.id(), SlotSet.EMPTY).minus(abandoned.getOrDefault(owner.id(), SlotSet.EMPTY));
+                    SlotSet certain = claimed.getOrDefault(owner.id(), SlotSet.EMPTY)
+                            .minus(abandoned.getOrDefault(owner.id(), SlotSet.EMPTY));
                     require(!certain.and(view.ownedBy(owner)).intersects(request.slots()), "votes for a claim that is out of date");
                 }
             }

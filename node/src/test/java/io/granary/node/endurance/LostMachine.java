@@ -12,7 +12,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Cuts off a machine with a primary and a replica of another shard. The first shard then needs an election, and the second an exclusion. */
+/**
+ * Cuts off a machine with a primary and a replica of another shard. The first shard then needs an election, and the second an exclusion.
+ */
 record LostMachine(PlayCluster cluster, Silences silences) {
 
     /** Leaves no key. */
@@ -72,7 +74,8 @@ record LostMachine(PlayCluster cluster, Silences silences) {
     /** The primary is alone on its machine if no other shard has a replica. */
     private List<Integer> machineOf(int primary) {
         List<Integer> replicas = cluster.members().stream()
-                .filter(port -> cluster.shards().ofNode(port).indexOf(port) > 0 && !cluster.shards().ofNode(port).contains(primary)).toList();
+                .filter(port -> cluster.shards().ofNode(port).indexOf(port) > 0
+                        && !cluster.shards().ofNode(port).contains(primary)).toList();
         return replicas.isEmpty() ? List.of(primary) : List.of(primary, replicas.get(ThreadLocalRandom.current().nextInt(replicas.size())));
     }
 

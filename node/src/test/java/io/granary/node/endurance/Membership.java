@@ -110,8 +110,8 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
     }
 
     /**
-     * The folder stays as it is if it has the only copy of a shard, or knows a node that an operator would have to remove again. So does one
-     * that knows no other node: its node could not ask any, and an operator would have to decide ({@code ForgottenReplicaTest}).
+     * The folder stays as it is if it has the only copy of a shard, or knows a node that an operator would have to remove again. So does
+     * one that knows no other node: its node could not ask any, and an operator would have to decide ({@code ForgottenReplicaTest}).
      */
     void setBack(int port) {
         Set<NodeId> known = new HashSet<>();

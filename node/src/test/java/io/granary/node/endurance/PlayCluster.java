@@ -170,7 +170,8 @@ final class PlayCluster implements AutoCloseable {
 
     /** As {@link Health#isWhole}. Most calls return false, so a check without connections comes first. */
     boolean isWhole() {
-        return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(PlayCluster::seemsWell) && health().isWhole();
+        return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(PlayCluster::seemsWell)
+                && health().isWhole();
     }
 
     private static boolean seemsWell(EmbeddedNode node) {

@@ -41,8 +41,8 @@ public final class ProtocolMoments {
     }
 
     /**
-     * Waits for the moment of the chosen case, and returns its outage. The recording waits for the end of the protocol instead, and offers a
-     * case for each moment with each outage.
+     * Waits for the moment of the chosen case, and returns its outage. The recording waits for the end of the protocol instead, and offers
+     * a case for each moment with each outage.
      */
     public <T> Optional<T> awaitCase(List<T> outages) {
         String chosen = Simulation.chosenCase().orElse(null);

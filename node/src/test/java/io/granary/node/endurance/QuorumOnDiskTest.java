@@ -40,8 +40,8 @@ class QuorumOnDiskTest {
 
     @BeforeEach
     void start() {
-        cluster = machines.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
-                "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
+        cluster = machines.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always",
+                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
         primary = node(3300, 0);
         replica = node(3300, 1);
         client = Connection.raw(primary.port());

@@ -134,7 +134,8 @@ final class Silences {
      * so only the lease keeps it from serving. Does nothing if the replica may lack a write that the cluster has to keep.
      */
     void force(int replica, Silence silence) {
-        // this step asks the primary under the lock of the replica, which a step needs that has paused the primary and waits for its successor
+        // this step asks the primary under the lock of the replica, which a step needs that has paused the primary and waits for its
+        // successor
         withoutReplacements(() -> forceNow(replica, silence));
     }
 

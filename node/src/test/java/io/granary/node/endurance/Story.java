@@ -68,7 +68,8 @@ final class Story {
         sync = List.of("always", "everysec", NEVER).get(random.nextInt(3));
         primary = new JvmServer(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
         node = new JvmServer(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
-                "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no", "--rdb-key-save-delay", random.nextBoolean() ? "0" : "10000"));
+                "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no", "--rdb-key-save-delay", random.nextBoolean()
+                        ? "0" : "10000"));
         List<Ledger> all = new ArrayList<>(keys);
         all.add(function);
         promises = new Promises(keys, all);

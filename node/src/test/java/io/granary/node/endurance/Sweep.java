@@ -62,7 +62,8 @@ final class Sweep {
         writers.burst(2);
         cause.run();
         ProtocolMoments moments = new ProtocolMoments(
-                Stream.concat(Stream.of(operator), parties.stream().map(DurableNode::host)).collect(Collectors.toMap(host -> host, Host::name)));
+                Stream.concat(Stream.of(operator), parties.stream().map(DurableNode::host))
+                        .collect(Collectors.toMap(host -> host, Host::name)));
         operator.run(() -> Thread.startVirtualThread(this::takeSteps));
         moments.awaitCase(outages).ifPresent(this::suffer);
         writers.checkWholeCluster();

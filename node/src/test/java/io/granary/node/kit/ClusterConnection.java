@@ -87,7 +87,9 @@ public final class ClusterConnection<N> implements AutoCloseable {
         return Arrays.stream(words).map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList();
     }
 
-    /** Asks the node that serves the key, and asks again only after a redirection. The reply may be an error, or one redirection too many. */
+    /**
+     * Asks the node that serves the key, and asks again only after a redirection. The reply may be an error, or one redirection too many.
+     */
     public Frame call(String key, String... words) throws IOException {
         int slot = slotOf(key);
         last = owners.containsKey(slot) ? owners.get(slot) : node(next);

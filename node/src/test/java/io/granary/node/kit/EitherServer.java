@@ -15,7 +15,8 @@ import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
  * Gives a parameterized test or class the {@link LiveServer.Kind kinds} of its servers. The cases with a redis-server run in
- * {@link Tier#SYSTEM}, and the others in {@link Tier#VERIFY}. A test with the tag {@code system} or {@code soak} runs all its cases in that tier.
+ * {@link Tier#SYSTEM}, and the others in {@link Tier#VERIFY}. A test with the tag {@code system} or {@code soak} runs all its cases in that
+ * tier.
  *
  * <p>Do not give the tag {@code system} to a single method of a class with this annotation. That method would never run with Granary.
  */

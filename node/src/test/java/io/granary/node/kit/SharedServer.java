@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * A node or a cluster that the tests of a class share. Keep it in a static field with {@code @RegisterExtension}.
  *
- * <p>Each test finds the directives of the start, no keys, no clients and no statistics. A test that changes anything else, such as users, functions
- * or slots, needs {@link OwnServer}. After a failed test the state of the server is unknown, so the next test gets a new one.
+ * <p>Each test finds the directives of the start, no keys, no clients and no statistics. A test that changes anything else, such as users,
+ * functions or slots, needs {@link OwnServer}. After a failed test the state of the server is unknown, so the next test gets a new one.
  */
 public final class SharedServer<T extends AutoCloseable> implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
@@ -50,7 +50,8 @@ public final class SharedServer<T extends AutoCloseable> implements BeforeEachCa
 
     /** A cluster as from {@link EmbeddedCluster#start(int, String...)}. */
     public static SharedServer<EmbeddedCluster> cluster(int nodes, String... directives) {
-        return new SharedServer<>(() -> EmbeddedCluster.start(nodes, directives), all -> all.nodes().stream().map(EmbeddedNode::port).toList());
+        return new SharedServer<>(() -> EmbeddedCluster.start(nodes, directives),
+                all -> all.nodes().stream().map(EmbeddedNode::port).toList());
     }
 
     /** The server of the running test. The test must not close it. */
@@ -102,7 +103,8 @@ public final class SharedServer<T extends AutoCloseable> implements BeforeEachCa
     private static void reset(int port, Map<String, String> wanted) {
         try (Connection node = connect(port)) {
             // the node may not have noticed yet that the clients of the last test are gone
-            await().atMost(Duration.ofSeconds(30)).pollDelay(Duration.ZERO).until(() -> node.ask("CLIENT", "LIST").text().lines().count() == 1);
+            await().atMost(Duration.ofSeconds(30)).pollDelay(Duration.ZERO)
+                    .until(() -> node.ask("CLIENT", "LIST").text().lines().count() == 1);
             Map<String, String> found = directives(node);
             wanted.forEach((name, value) -> {
                 if (!value.equals(found.get(name))) {

@@ -42,7 +42,8 @@ class TakenAddressTest {
 
     @Simulated
     void noSearchSlotOrSharedStateReachesAnotherCluster() {
-        try (EmbeddedCluster ours = EmbeddedCluster.start(2, "--cluster-shared", "users"); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
+        try (EmbeddedCluster ours = EmbeddedCluster.start(2, "--cluster-shared", "users");
+                EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
             int asking = ours.node(0).port();
             int stranger = theirs.node(0).port();
             assertThat(cli(asking, "FT.CREATE", "books", "SCHEMA", "town", "TAG")).isEqualTo("OK");
@@ -51,7 +52,8 @@ class TakenAddressTest {
 
             assertThat(cli(asking, "FT.SEARCH", "books", "*")).contains("at this address is node " + theirs.node(0).id().hex());
             cli(asking, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", "1", "NODE", ours.node(1).id().hex());
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(cli(asking, "CLUSTER", "GETSLOTMIGRATIONS")).contains("at this address is"));
+            await().atMost(TIMEOUT).untilAsserted(() ->
+                    assertThat(cli(asking, "CLUSTER", "GETSLOTMIGRATIONS")).contains("at this address is"));
             assertThat(cli(stranger, "INFO", "commandstats")).doesNotContain("cmdstat_cluster");
 
             cli(ours.node(1).port(), "ACL", "SETUSER", "app");

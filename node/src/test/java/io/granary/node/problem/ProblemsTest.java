@@ -59,7 +59,8 @@ class ProblemsTest {
     void aFullMemoryIsAProblemOnlyIfNoKeyCanBeEvicted() {
         assertThat(client.cli("SETRANGE", "large", "3000000", "x")).isEqualTo("(integer) 3000001");
         configure("maxmemory", "2mb");
-        assertThat(awaitProblem(ProblemCode.MEMORY_FULL, NO_WRITES).cause()).isEqualTo("refuses writes, because its memory is full (2.00M)");
+        assertThat(awaitProblem(ProblemCode.MEMORY_FULL, NO_WRITES).cause())
+                .isEqualTo("refuses writes, because its memory is full (2.00M)");
         assertThat(client.cli("SET", "key", "1")).startsWith("(error) OOM");
 
         configure("maxmemory-policy", "volatile-lru");
@@ -80,7 +81,8 @@ class ProblemsTest {
     @Test
     void aLimitThatDoesNotFitTheMachineIsNamed() {
         configure("maxmemory", Long.toString(Machine.memoryBytes() / 2));
-        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).startsWith("may be killed during a full sync, because its maxmemory");
+        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause())
+                .startsWith("may be killed during a full sync, because its maxmemory");
         configure("maxmemory", "10mb");
         awaitNoProblem();
     }

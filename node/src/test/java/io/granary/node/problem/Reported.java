@@ -31,7 +31,8 @@ public record Reported(String code, String effect, long sinceMs, String slots, L
 
     /** Waits until the node reports a problem, and returns it. */
     public static Reported await(Supplier<List<Reported>> list, ProblemCode code, Effect effect) {
-        return Awaitility.await().atMost(Duration.ofSeconds(30)).until(list::get, all -> all.stream().anyMatch(each -> each.is(code, effect)))
+        return Awaitility.await().atMost(Duration.ofSeconds(30))
+                .until(list::get, all -> all.stream().anyMatch(each -> each.is(code, effect)))
                 .stream().filter(each -> each.is(code, effect)).findFirst().orElseThrow();
     }
 
@@ -46,7 +47,7 @@ public record Reported(String code, String effect, long sinceMs, String slots, L
         }
         assertThat(fields).containsOnlyKeys("code", "effect", "since", "slots", "nodes", "cause", "advice", "facts");
         return new Reported(
-                fields.get("code").text(), fields.get("effect").text(), Long.parseLong(fields.get("since").text()), fields.get("slots").text(),
-                fields.get("nodes").items().stream().map(Frame::text).toList(), fields.get("cause").text());
+                fields.get("code").text(), fields.get("effect").text(), Long.parseLong(fields.get("since").text()),
+                fields.get("slots").text(), fields.get("nodes").items().stream().map(Frame::text).toList(), fields.get("cause").text());
     }
 }

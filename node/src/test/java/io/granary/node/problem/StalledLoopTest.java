@@ -11,7 +11,8 @@ class StalledLoopTest {
 
     @Simulated
     void anotherEventLoopAnswersWhileACommandHoldsAllLocks() {
-        try (TestNode node = TestNode.start("--io-threads", "2", "--enable-debug-command", "yes"); Connection operator = Connection.raw(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "2", "--enable-debug-command", "yes");
+                Connection operator = Connection.raw(node)) {
             assertThat(Reported.by(operator)).isEmpty();
             try (Connection sleeper = Connection.raw(node)) {
                 sleeper.request("DEBUG", "SLEEP", "20");

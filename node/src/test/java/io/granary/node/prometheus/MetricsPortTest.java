@@ -200,7 +200,8 @@ class MetricsPortTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Connection client = Connection.to(cluster.node(0).port())) {
             int port = Scrape.open(client);
             cluster.node(0).pause();
-            await().untilAsserted(() -> assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"loop-stalled\",effect=\"no-service\"} 16384"));
+            await().untilAsserted(() ->
+                    assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"loop-stalled\",effect=\"no-service\"} 16384"));
         }
     }
 
@@ -211,7 +212,8 @@ class MetricsPortTest {
                 Connection caller = Connection.raw(node.port())) {
             int port = Scrape.open(client);
             caller.request("EVAL", "while true do end", "0");
-            await().untilAsserted(() -> assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"script-busy\",effect=\"no-service\"}"));
+            await().untilAsserted(() ->
+                    assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"script-busy\",effect=\"no-service\"}"));
             assertThat(client.ask("SCRIPT", "KILL").text()).isEqualTo("OK");
         }
     }

@@ -114,7 +114,8 @@ class HandshakeTest {
 
     @Test
     void anOlderServerIsAcceptedOnlyIfItHasTheIdOrCannotTellIt() {
-        for (String unable : List.of("-NOPERM this user has no permissions to run the 'cluster|myid' command", "-ERR unknown command 'CLUSTER'")) {
+        for (String unable : List.of("-NOPERM this user has no permissions to run the 'cluster|myid' command",
+                "-ERR unknown command 'CLUSTER'")) {
             assertThat(sent(atOlderServer().answered(unable))).isEqualTo(request("PSYNC", ID, "1"));
         }
         Handshake handshake = atOlderServer();

@@ -184,7 +184,8 @@ class NewerServersTest {
             Peer replica = granaryFollows ? granary : other;
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
             // Granary must send only what its replica can run. But Valkey shows the entries of XNACK as those of a consumer without a name.
-            SharedCommands writes = SharedCommands.with(DataCommands.FAMILIES, primary.connection(), granaryFollows ? Set.of() : Set.of("XNACK"));
+            SharedCommands writes = SharedCommands.with(DataCommands.FAMILIES, primary.connection(), granaryFollows
+                    ? Set.of() : Set.of("XNACK"));
             replica.follow(primary.port());
             replica.awaitLink();
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {

@@ -17,7 +17,9 @@ class ObsoleteFilesTest {
 
     private static final int LONG = 100_000;
 
-    /** The files of the replica are from its time alone. Their offset is higher than that of the primary, although their data are worthless. */
+    /**
+     * The files of the replica are from its time alone. Their offset is higher than that of the primary, although their data are worthless.
+     */
     @Simulated
     void itDoesNotReplaceItsPrimaryWithTheDataOfItsOldFiles() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.unformed(2, "--appendonly", "yes", "--cluster-node-timeout", "1000")) {

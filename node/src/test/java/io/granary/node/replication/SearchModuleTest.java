@@ -28,7 +28,8 @@ class SearchModuleTest {
     private static final String KEY = "\0\1a\0011";
     private static final String END = "\377" + "\0".repeat(8);
 
-    private static final String NEVER_USED = "REDIS0012" + INDEXES + NONE + DICTIONARIES + NONE + KEY + INDEXES + NONE + DICTIONARIES + NONE + END;
+    private static final String NEVER_USED = "REDIS0012" + INDEXES + NONE + DICTIONARIES + NONE + KEY + INDEXES + NONE + DICTIONARIES
+            + NONE + END;
     private static final String WITH_INDEXES = "REDIS0012" + KEY + INDEXES + "\2\2\5\4idx\0\2\1\5\4own\0\0" + DICTIONARIES + NONE + END;
     private static final String LOST = "contains 2 search indexes, the first of them 'idx'";
 

@@ -123,9 +123,11 @@ class StreamDeletionsTest {
         String references = any(random, "KEEPREF", "DELREF", "ACKED", "ACKED");
         String ids = ids(random, 4, nextId);
         String threshold = Integer.toString(random.nextInt(nextId));
-        String trim = any(random, "MAXLEN ", "MINID ") + any(random, threshold, "= " + threshold, "~ " + threshold, "~ " + threshold + " LIMIT 4");
+        String trim = any(random, "MAXLEN ", "MINID ")
+                + any(random, threshold, "= " + threshold, "~ " + threshold, "~ " + threshold + " LIMIT 4");
         return any(random,
-                "XADD %s " + references + " " + any(random, "", "NOMKSTREAM ", trim + " ", trim + " ") + nextId + any(random, "", "-*") + " a 1",
+                "XADD %s " + references + " " + any(random, "", "NOMKSTREAM ", trim + " ", trim + " ") + nextId
+                        + any(random, "", "-*") + " a 1",
                 "XTRIM %s " + trim + " " + references,
                 "XDELEX %s " + any(random, "", references + " ") + "IDS 4 " + ids,
                 "XACKDEL %s " + group + " " + any(random, "", references + " ") + "IDS 4 " + ids,

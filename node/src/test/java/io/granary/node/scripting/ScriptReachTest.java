@@ -36,15 +36,15 @@ class ScriptReachTest {
 
     @ParameterizedTest
     @ValueSource(strings = {
-        "redis.call('GET', ARGV[1])", "redis.call('GET', 'a' .. KEYS[1])", "redis.call('ZUNION', 1, 'a')", "redis.call('OBJECT', 'FREQ', 'a')",
-        "#!lua flags=allow-cross-slot-keys\nredis.call('GET', 'a')", "#!lua\nredis.call('dbsize')", "#!lua\nredis.call(ARGV[1], KEYS[1])",
-        "KEYS[1] = 'a' redis.call('GET', KEYS[1])", "local all = KEYS table.insert(all, 'a') redis.call('GET', KEYS[2])",
+        "redis.call('GET', ARGV[1])", "redis.call('GET', 'a' .. KEYS[1])", "redis.call('ZUNION', 1, 'a')",
+        "redis.call('OBJECT', 'FREQ', 'a')", "#!lua flags=allow-cross-slot-keys\nredis.call('GET', 'a')", "#!lua\nredis.call('dbsize')",
+        "#!lua\nredis.call(ARGV[1], KEYS[1])", "KEYS[1] = 'a' redis.call('GET', KEYS[1])",
+        "local all = KEYS table.insert(all, 'a') redis.call('GET', KEYS[2])",
         "local _, all = ipairs(KEYS) all[1] = 'a' redis.call('GET', KEYS[1])", "for i in pairs(KEYS) do redis.call('GET', i) end",
         "local key = KEYS[1] for i = 1, 2 do redis.call('GET', key) key = 'a' end", "local KEYS = ARGV redis.call('GET', KEYS[1])",
         "pcall(redis.call, 'KEYS', '*')", "local t = {redis} t[1].call('KEYS', '*')", "redis[ARGV[1]]('KEYS', '*')",
-        "(nil or redis.call)('KEYS', '*')", "repeat local call = redis.call until call('KEYS', '*')",
-        "_G['redis'].call('KEYS', '*')", "loadstring(ARGV[1])()",
-        "redis.call('GET', KEYS[1] .. setmetatable({}, {__concat = function() return 'a' end}))"})
+        "(nil or redis.call)('KEYS', '*')", "repeat local call = redis.call until call('KEYS', '*')", "_G['redis'].call('KEYS', '*')",
+        "loadstring(ARGV[1])()", "redis.call('GET', KEYS[1] .. setmetatable({}, {__concat = function() return 'a' end}))"})
     void noWayOutOfTheSlotIsOverlooked(String text) {
         assertThat(mayLeaveSlot(text, "{tag}")).isTrue();
     }

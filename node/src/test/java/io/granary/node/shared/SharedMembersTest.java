@@ -116,7 +116,8 @@ class SharedMembersTest {
     }
 
     private static String document(EmbeddedNode node, String password) {
-        return on(node, password, client -> new String((byte[]) client.sendCommand(Protocol.Command.CLUSTER, "SHARED"), StandardCharsets.ISO_8859_1));
+        return on(node, password,
+                client -> new String((byte[]) client.sendCommand(Protocol.Command.CLUSTER, "SHARED"), StandardCharsets.ISO_8859_1));
     }
 
     /** The new node cannot get the state, because it lacks the password. But there is nothing to get. */

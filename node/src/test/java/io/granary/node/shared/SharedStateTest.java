@@ -44,8 +44,8 @@ class SharedStateTest {
 
     private SharedState state(SharedDocument document, boolean alone) {
         return new SharedState(
-                new SharedFile(new FileDisk(), Path.of("nodes.conf")), new Content(document, alone), SharedDocument.EMPTY, clock, new Random(1),
-                NodeLog.silent());
+                new SharedFile(new FileDisk(), Path.of("nodes.conf")), new Content(document, alone), SharedDocument.EMPTY, clock,
+                new Random(1), NodeLog.silent());
     }
 
     private static SharedEntry user(String name, long timeMs, String... rules) {
@@ -102,7 +102,8 @@ class SharedStateTest {
     void suchAChangeCountsAlsoIfTheNodeRestartsMeanwhile(@TempDir Path folder) throws Exception {
         SharedFile file = new SharedFile(new FileDisk(), folder.resolve("nodes.conf"));
         SharedState node = new SharedState(
-                file, new Content(SharedDocument.of(List.of(user("alice", 1, "on"))), false), SharedDocument.EMPTY, clock, new Random(1), NodeLog.silent());
+                file, new Content(SharedDocument.of(List.of(user("alice", 1, "on"))), false), SharedDocument.EMPTY, clock, new Random(1),
+                NodeLog.silent());
         node.record(SharedKind.USER, List.of(new Change("bob", List.of("on"))));
         node.store();
         SharedState restarted = new SharedState(file, file.read(), file.changes(), clock, new Random(1), NodeLog.silent());

@@ -229,7 +229,8 @@ class SlotExportQueueTest {
         assertThat(sent).as("documents that are not divided").isEqualTo(3);
         texts.forEach((key, text) -> {
             assertThat(json(document(target, key))).isEqualTo(text);
-            assertThat(ValueCopy.hasShortNumbers(document(target, key), 0)).as(key).isEqualTo(text.length() > 100 && text.length() < 20_000);
+            assertThat(ValueCopy.hasShortNumbers(document(target, key), 0)).as(key)
+                    .isEqualTo(text.length() > 100 && text.length() < 20_000);
         });
     }
 

@@ -58,7 +58,8 @@ public final class ClientProgram implements AutoCloseable {
     public void awaitMoreUnits() {
         int before = done.get();
         await().atMost(TIMEOUT).failFast(() -> assertThat(process.isAlive()).as("%s runs: %s", this, errors).isTrue())
-                .untilAsserted(() -> assertThat(done.get()).as("units of %s: %s", this, errors).isGreaterThanOrEqualTo(before + MORE_UNITS));
+                .untilAsserted(() -> assertThat(done.get()).as("units of %s: %s", this, errors)
+                        .isGreaterThanOrEqualTo(before + MORE_UNITS));
     }
 
     @Override

@@ -61,7 +61,8 @@ class EndMarkTest {
     /** The end of a snapshot would wait for the next data. */
     @Test
     void noMarkBeginsLikeTheEndOfASnapshot() {
-        assertThat(new String(EndMark.with("0a".repeat(20), new NodeId("1".repeat(40))).bytes(), StandardCharsets.US_ASCII)).doesNotMatch("^[0-9a-f].*");
+        assertThat(new String(EndMark.with("0a".repeat(20), new NodeId("1".repeat(40))).bytes(), StandardCharsets.US_ASCII))
+                .doesNotMatch("^[0-9a-f].*");
     }
 
     @Test

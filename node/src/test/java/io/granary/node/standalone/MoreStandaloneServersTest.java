@@ -81,7 +81,8 @@ class MoreStandaloneServersTest {
             assertThat(second.cli("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
 
             assertThat(node.cli("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(HOME_OF_SECOND))).isEqualTo("(integer) 3");
-            assertThat(node.cli("INFO", "standalone")).contains("standalone_served:0").containsPattern("standalone2:port=\\d+,tls_port=0,served=1,keys=3,clients=1,");
+            assertThat(node.cli("INFO", "standalone")).contains("standalone_served:0")
+                    .containsPattern("standalone2:port=\\d+,tls_port=0,served=1,keys=3,clients=1,");
             assertThat(node.cli("CLUSTER", "SETSLOT", Integer.toString(HOME_OF_SECOND), "MIGRATING", owner(0).id().hex()))
                     .contains("Slot 8193 has keys of the standalone server");
             assertThat(second.cli("FLUSHALL")).isEqualTo("OK");

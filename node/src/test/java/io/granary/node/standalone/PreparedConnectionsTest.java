@@ -66,8 +66,8 @@ class PreparedConnectionsTest {
     }
 
     /**
-     * A network on which the next client of an entrance loses its owner: the owner gets nothing of it, and the connection ends as soon as the client has
-     * sent a request.
+     * A network on which the next client of an entrance loses its owner: the owner gets nothing of it, and the connection ends as soon as
+     * the client has sent a request.
      */
     private static final class LosingOwner implements PeerNetwork {
 

@@ -85,7 +85,8 @@ class StandaloneMoveTest {
     private void executeBehindAPause(Consumer<List<Connection>> goOn) {
         EmbeddedNode before = changes.owner();
         List<Connection> clients = ports.stream().map(Connection::raw).toList();
-        List<Connection> operators = cluster.nodes().stream().filter(node -> node != before).map(node -> Connection.raw(node.port())).toList();
+        List<Connection> operators = cluster.nodes().stream().filter(node -> node != before)
+                .map(node -> Connection.raw(node.port())).toList();
         try {
             for (Connection client : clients) {
                 assertThat(client.cli("MULTI")).isEqualTo("OK");
@@ -367,7 +368,10 @@ class StandaloneMoveTest {
         });
     }
 
-    /** Counts up with pipelines, whose last request arrives in parts, and with transactions. Each reply shows whether every request has run once. */
+    /**
+     * Counts up with pipelines, whose last request arrives in parts, and with transactions. Each reply shows whether every request has run
+     * once.
+     */
     private static void write(int port, AtomicBoolean busy, AtomicInteger count) {
         try (Connection client = Connection.raw(port)) {
             String key = "written" + port;

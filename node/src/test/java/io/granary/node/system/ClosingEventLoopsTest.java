@@ -48,7 +48,8 @@ class ClosingEventLoopsTest {
         }
     }
 
-    private static void endWithOpenSocket(IoHandlerFactory transport, Class<? extends ServerChannel> type, boolean duringTask) throws Exception {
+    private static void endWithOpenSocket(IoHandlerFactory transport, Class<? extends ServerChannel> type, boolean duringTask)
+            throws Exception {
         EventLoopGroup loops = new ClosingEventLoops(1, new DefaultThreadFactory("loops", true), transport);
         CompletableFuture<Channel> accepted = new CompletableFuture<>();
         Channel listener = new ServerBootstrap().group(loops).channel(type)

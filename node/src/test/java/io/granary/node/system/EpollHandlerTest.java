@@ -67,7 +67,8 @@ class EpollHandlerTest {
     void listen() {
         group = new MultiThreadIoEventLoopGroup(1, EpollHandler.factory(DefaultSelectStrategyFactory.INSTANCE));
         listener = new ServerBootstrap().group(group).channel(EpollServerSocketChannel.class).childHandler(new Echo())
-                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true).bind(InetAddress.getLoopbackAddress(), 0).syncUninterruptibly().channel();
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .bind(InetAddress.getLoopbackAddress(), 0).syncUninterruptibly().channel();
     }
 
     @AfterEach

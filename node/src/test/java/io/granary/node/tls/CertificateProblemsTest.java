@@ -38,9 +38,9 @@ class CertificateProblemsTest {
     void start() throws IOException {
         certificates = TestCertificates.in(folder);
         Files.copy(certificates.file("ca.crt"), Files.createDirectory(folder.resolve("authorities")).resolve("ours.crt"));
-        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--tls-cluster", "yes", "--tls-replication", "yes", "--tls-auto-reload-interval", "1",
-                "--tls-cert-file", certificates.file("node.crt").toString(), "--tls-key-file", certificates.file("node.key").toString(),
-                "--tls-ca-cert-dir", folder.resolve("authorities").toString());
+        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--tls-cluster", "yes", "--tls-replication", "yes",
+                "--tls-auto-reload-interval", "1", "--tls-cert-file", certificates.file("node.crt").toString(),
+                "--tls-key-file", certificates.file("node.key").toString(), "--tls-ca-cert-dir", folder.resolve("authorities").toString());
     }
 
     @AfterEach

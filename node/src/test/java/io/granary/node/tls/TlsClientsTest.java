@@ -158,7 +158,8 @@ final class TlsClientsTest {
     /** OpenSSL checks the chain up to a self-signed authority, and each certificate in it. */
     @Test
     void infoTellsWhenTheCertificatesExpire() throws IOException, CertificateException {
-        String info = redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"), "INFO", "tls")
+        String info = redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"),
+                "INFO", "tls")
                 .replace("\r", "");
         BigInteger serial = Credentials.certificates(certificates.file("node.crt")).getFirst().getSerialNumber();
         assertThat(info).startsWith("# TLS\ntls_server_cert_serial:" + serial.toString(16).toUpperCase(Locale.ROOT) + "\n"

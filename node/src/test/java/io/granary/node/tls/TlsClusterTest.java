@@ -101,8 +101,8 @@ final class TlsClusterTest {
             EmbeddedNode two = cluster.node(1);
             String first = keyOf(one, "first");
             String second = keyOf(two, "second");
-            assertThat(ask(one, "FT.CREATE", "books", "SCHEMA", "title", "TEXT", "town", "TAG", "place", "VECTOR", "FLAT", "6", "TYPE", "FLOAT32", "DIM", "1",
-                    "DISTANCE_METRIC", "L2")).isEqualTo("OK");
+            assertThat(ask(one, "FT.CREATE", "books", "SCHEMA", "title", "TEXT", "town", "TAG", "place", "VECTOR", "FLAT", "6", "TYPE",
+                    "FLOAT32", "DIM", "1", "DISTANCE_METRIC", "L2")).isEqualTo("OK");
             assertThat(ask(one, "HSET", first, "title", "bridge", "town", "oslo", "place", "aaaa")).isEqualTo("3");
             assertThat(ask(one, "HSET", second, "title", "tower", "town", "rome", "place", "bbbb")).isEqualTo("3");
             assertThat(ask(one, "FT.SYNUPDATE", "books", "crossings", "bridge", "viaduct")).isEqualTo("OK");
@@ -115,11 +115,13 @@ final class TlsClusterTest {
                 assertThat(ask(node, "FT.SEARCH", "shelf", "*", "SORTBY", "town", "NOCONTENT")).isEqualTo("2\n" + first + "\n" + second);
                 assertThat(ask(node, "FT.SEARCH", "books", "viaduct", "NOCONTENT")).isEqualTo("1\n" + first);
                 assertThat(ask(node, "FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@town")).contains("oslo", "rome");
-                assertThat(ask(node, "FT.HYBRID", "books", "SEARCH", "tower", "VSIM", "@place", "$v", "PARAMS", "2", "v", "aaaa")).contains(first, second);
+                assertThat(ask(node, "FT.HYBRID", "books", "SEARCH", "tower", "VSIM", "@place", "$v", "PARAMS", "2", "v", "aaaa"))
+                        .contains(first, second);
                 assertThat(ask(node, "FT.PROFILE", "books", "SEARCH", "QUERY", "*", "NOCONTENT")).contains(first, second);
                 assertThat(ask(node, "FT.EXPLAIN", "books", "tower")).contains("tower");
                 assertThat(ask(node, "FT.TAGVALS", "books", "town").lines()).containsExactlyInAnyOrder("oslo", "rome");
-                assertThat(ask(node, "FT.SPELLCHECK", "books", "brigde towr", "DISTANCE", "2", "TERMS", "INCLUDE", "names")).contains("bridge", "tower", "towers");
+                assertThat(ask(node, "FT.SPELLCHECK", "books", "brigde towr", "DISTANCE", "2", "TERMS", "INCLUDE", "names"))
+                        .contains("bridge", "tower", "towers");
                 assertThat(ask(node, "FT.SYNDUMP", "books")).contains("viaduct");
                 assertThat(ask(node, "FT.DICTDUMP", "names")).isEqualTo("towers");
             }

@@ -70,7 +70,8 @@ public class JvmServer extends JvmMachine implements AutoCloseable {
     @Override
     final void startNode() {
         List<String> place = List.of("--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString());
-        Configuration configuration = Configuration.of(Stream.of(place, directives, ofThisStart).flatMap(List::stream).toArray(String[]::new));
+        Configuration configuration =
+                Configuration.of(Stream.of(place, directives, ofThisStart).flatMap(List::stream).toArray(String[]::new));
         Shutdown shutdown = new Shutdown();
         Node node = new Node(
                 configuration, NodeLog.open(configuration, OutputStream.nullOutputStream()), Surroundings.MACHINE.with(disk()), shutdown);

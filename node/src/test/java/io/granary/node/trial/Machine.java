@@ -13,7 +13,9 @@ public interface Machine {
     /** Asks the process to end, as SIGTERM does. It may take a while, or refuse. */
     void terminate();
 
-    /** Stops all threads of the process. Its sockets stay open. Returns false if the process is down, or if another caller has to resume it. */
+    /**
+     * Stops all threads of the process. Its sockets stay open. Returns false if the process is down, or if another caller has to resume it.
+     */
     boolean pause();
 
     void resume();

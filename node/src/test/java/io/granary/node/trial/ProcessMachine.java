@@ -117,7 +117,8 @@ public final class ProcessMachine implements Machine {
         try {
             Process kill = new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid).redirectErrorStream(true).start();
             if (kill.onExit().orTimeout(SIGNAL_SECONDS, TimeUnit.SECONDS).join().exitValue() != 0) {
-                throw new IOException("kill -" + name + " failed: " + new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+                throw new IOException("kill -" + name + " failed: "
+                        + new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
             }
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

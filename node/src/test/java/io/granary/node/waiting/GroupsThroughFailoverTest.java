@@ -78,7 +78,8 @@ class GroupsThroughFailoverTest {
             String stream = stream(i + producer);
             String entry = producer + ":" + i;
             boolean withoutReplica = failedOver;
-            if (client.callUntilServed(stream, "XADD", stream, "*", "entry", entry) != null && (client.isReplicated(200) || withoutReplica)) {
+            if (client.callUntilServed(stream, "XADD", stream, "*", "entry", entry) != null
+                    && (client.isReplicated(200) || withoutReplica)) {
                 due.put(entry, stream);
             }
             LockSupport.parkNanos(REST_NANOS);
@@ -89,7 +90,8 @@ class GroupsThroughFailoverTest {
         String stream = stream(consumer);
         String name = "consumer:" + consumer;
         while (!client.isClosed()) {
-            Frame read = client.callUntilServed(stream, "XREADGROUP", "GROUP", "group", name, "COUNT", "10", "BLOCK", "50", "STREAMS", stream, ">");
+            Frame read = client.callUntilServed(stream, "XREADGROUP", "GROUP", "group", name, "COUNT", "10", "BLOCK", "50", "STREAMS",
+                    stream, ">");
             if (read instanceof Frame.Array streams) {
                 acknowledge(client, stream, streams.items().getFirst().items().get(1));
             }

@@ -88,7 +88,8 @@ class QueuesThroughFailoverTest {
     private void moveSlot(EmbeddedCluster cluster) {
         int slot = slot(ThreadLocalRandom.current().nextInt(QUEUES));
         EmbeddedNode from = first(cluster, node -> node.view().isMine(slot));
-        EmbeddedNode to = first(cluster, node -> node != from && node.view().myself().isPrimary() && from.view().node(node.id()).isPrimary());
+        EmbeddedNode to = first(cluster,
+                node -> node != from && node.view().myself().isPrimary() && from.view().node(node.id()).isPrimary());
         try (Connection operator = Connection.raw(from.port())) {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot),
                     "NODE", to.id().hex())).isEqualTo("OK");

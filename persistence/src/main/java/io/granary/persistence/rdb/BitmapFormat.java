@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The format of compressed bitmaps in an RDB: the length in bytes, and a string with a 64-bit Roaring bitmap in its portable format.
- * The string begins with the sizes of its containers. So a snapshot reads the tree several times, and a payload collects the containers first.
+ * The string begins with the sizes of its containers. So a snapshot reads the tree several times, and a payload collects the containers
+ * first.
  */
 final class BitmapFormat implements ValueFormat {
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * could read such a misplaced key, but snapshots contain it beside the real one. It is a sorted set without an expiry.
  *
  * <p>If both keys are such sets, their order decides. A node writes its slots in ascending order, so the misplaced key comes too early or
- * too late for its name. This is no proof, because a key that changes during a snapshot also comes early. So callers delete neither key, but
- * give one of them {@linkplain #newName another name}.
+ * too late for its name. This is no proof, because a key that changes during a snapshot also comes early. So callers delete neither key,
+ * but give one of them {@linkplain #newName another name}.
  */
 public final class MisplacedKeys {
 

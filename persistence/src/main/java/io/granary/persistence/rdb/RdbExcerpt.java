@@ -7,8 +7,8 @@ import java.nio.channels.WritableByteChannel;
 import java.util.function.Predicate;
 
 /**
- * Writes an RDB with some keys of an RDB that Granary has written. It copies the bytes of these keys, so their values keep their format. The
- * functions and the facts about the server are left out: an excerpt is not the state of any replication offset.
+ * Writes an RDB with some keys of an RDB that Granary has written. It copies the bytes of these keys, so their values keep their format.
+ * The functions and the facts about the server are left out: an excerpt is not the state of any replication offset.
  */
 public final class RdbExcerpt implements RdbVisitor {
 
@@ -34,7 +34,8 @@ public final class RdbExcerpt implements RdbVisitor {
      * @param reader has not read anything yet
      * @param source the bytes that the reader will read
      */
-    public static void write(RdbReader reader, MemorySegment source, Predicate<RdbEntry> wanted, WritableByteChannel target) throws IOException {
+    public static void write(RdbReader reader, MemorySegment source, Predicate<RdbEntry> wanted, WritableByteChannel target)
+            throws IOException {
         try (RdbOutput out = new RdbOutput(target, false, true)) {
             out.bytes(source, 0, Math.min(RdbDialect.HEADER_BYTES, source.byteSize()));
             reader.read(new RdbExcerpt(reader, source, out, wanted));

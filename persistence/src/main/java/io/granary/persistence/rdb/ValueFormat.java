@@ -86,8 +86,8 @@ interface ValueFormat {
     }
 
     /**
-     * Writes a whole value from its tree, in place of {@link #begin}, {@link #part} and {@link #end}. Returns false if it writes nothing. This
-     * is for formats that would have to collect all parts first.
+     * Writes a whole value from its tree, in place of {@link #begin}, {@link #part} and {@link #end}. Returns false if it writes nothing.
+     * This is for formats that would have to collect all parts first.
      *
      * @param trees the tree of the value's type has opened the value
      */

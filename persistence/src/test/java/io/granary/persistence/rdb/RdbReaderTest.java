@@ -106,7 +106,8 @@ final class RdbReaderTest {
                 RdbFormat.MODULE_AUX, 0x81, 0, 0, 0, 0, 0, 0, 0x04, 1, 2, 2, 1, 7, 3, 1, 2, 3, 4, 4, 1, 2, 3, 4, 5, 6, 7, 8,
                 5, 1, 's', 0,
                 RdbFormat.EXPIRE_TIME, 1, 0, 0, 0, RdbFormat.IDLE, 0x40, 200, 0, 1, 'a', 1, 'b');
-        assertThat(read(file)).containsExactly("function fn", "module false the data of the module type 'AAAAAAAAB'", "0 a=b until 1000 idle 200");
+        assertThat(read(file)).containsExactly("function fn", "module false the data of the module type 'AAAAAAAAB'",
+                "0 a=b until 1000 idle 200");
     }
 
     /** The search module writes its note twice, before and after the keys, also if nobody has ever used it. */

@@ -36,7 +36,9 @@ final class WrittenBits {
         }
     }
 
-    /** Precedes {@link #change} for each field of up to 64 bits that will be written, so that a snapshot copies no more of a long string. */
+    /**
+     * Precedes {@link #change} for each field of up to 64 bits that will be written, so that a snapshot copies no more of a long string.
+     */
     static void keep(SlotStore store, long record, long lastBit) {
         if (record != SlotStore.NONE) {
             store.keep(record, Math.max(0, (lastBit >>> 3) - Long.BYTES), Long.BYTES + 1);

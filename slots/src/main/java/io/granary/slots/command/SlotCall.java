@@ -261,7 +261,8 @@ public class SlotCall extends KeyLookup {
             record = switch (transfer) {
                 case MOVE -> keys.move(from, source, request().bytes(), offset, length, hash(keyArg), expiryMs);
                 case COPY_OF_TREE -> attach(keys, keyArg, trees().copy(from.head(source), keys), from.kind(source), expiryMs);
-                case NO_BYTES -> keys.put(request().bytes(), offset, length, hash(keyArg), request().bytes(), 0, 0, from.kind(source), expiryMs);
+                case NO_BYTES -> keys.put(request().bytes(), offset, length, hash(keyArg), request().bytes(), 0, 0,
+                        from.kind(source), expiryMs);
             };
         } catch (MemoryExhaustedException full) {
             if (ofKey) {
@@ -381,8 +382,8 @@ public class SlotCall extends KeyLookup {
     }
 
     /**
-     * Whether the request concerns a search index over all slots of a cluster. Then the client gets its reply from there, and the body returns
-     * at once.
+     * Whether the request concerns a search index over all slots of a cluster. Then the client gets its reply from there, and the body
+     * returns at once.
      */
     public boolean isForCluster() {
         return false;

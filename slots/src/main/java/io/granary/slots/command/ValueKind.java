@@ -70,8 +70,8 @@ public interface ValueKind {
     }
 
     /**
-     * Appends the value in some bytes to a buffer, in the form that nodes of all versions know. Returns false if the bytes have this form. A slot
-     * move to an older version collects a large value of such a type as a whole.
+     * Appends the value in some bytes to a buffer, in the form that nodes of all versions know. Returns false if the bytes have this form.
+     * A slot move to an older version collects a large value of such a type as a whole.
      */
     default boolean writeKnownForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
         return false;

@@ -115,7 +115,8 @@ final class KeyFilter implements StoreVisitor {
             }
             return;
         }
-        if ((type == ANY_TYPE || store.type(record) == type) && (!onlyBlessed || store.notes().isBlessed(record)) && !isHidden(store, record)) {
+        if ((type == ANY_TYPE || store.type(record) == type) && (!onlyBlessed || store.notes().isBlessed(record))
+                && !isHidden(store, record)) {
             if (choice != null) {
                 found++;
                 chosen = choice.nextLong(found) == 0 ? store.key(record) : chosen;

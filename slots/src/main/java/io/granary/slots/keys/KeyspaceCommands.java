@@ -93,7 +93,10 @@ public final class KeyspaceCommands {
         flush(call, false);
     }
 
-    /** Deletes all keys of the selected database, or of all databases. ASYNC and SYNC work in the same way: the data are detached at once, and freed in steps later. */
+    /**
+     * Deletes all keys of the selected database, or of all databases. ASYNC and SYNC work in the same way: the data are detached at once,
+     * and freed in steps later.
+     */
     private static void flush(SlotCall call, boolean all) {
         if (call.argc() > 2 || call.argc() == 2 && !call.is(1, "ASYNC") && !call.is(1, "SYNC")) {
             throw Errors.SYNTAX;
@@ -210,8 +213,8 @@ public final class KeyspaceCommands {
     }
 
     /**
-     * Finds a random key if most others are reserved, which programs must not find. This is so while the cluster follows another server and has
-     * few keys.
+     * Finds a random key if most others are reserved, which programs must not find. This is so while the cluster follows another server and
+     * has few keys.
      */
     private static void randomAmongReserved(SlotCall call) {
         KeyFilter filter = new KeyFilter(call);

@@ -30,9 +30,9 @@ public final class LimitCommands {
             Group.GENERIC,
         Command.of("LIMIT", "key <MAXLEN length | MAXBYTES bytes | NONE>", LimitCommands::limit)
                 .doc("Granary 0.1.0", "O(1), and the costs of removing the elements above the limit",
-                        "Keeps a collection at a size: a list drops elements at the end where none are pushed, a stream the oldest entries, "
-                                + "a sorted set the lowest scores, and a set random members. `MAXBYTES` counts what `MEMORY USAGE` "
-                                + "returns. The limit ends with the key.")
+                        "Keeps a collection at a size: a list drops elements at the end where none are pushed, a stream the "
+                                + "oldest entries, a sorted set the lowest scores, and a set random members. `MAXBYTES` counts what "
+                                + "`MEMORY USAGE` returns. The limit ends with the key.")
                 .flags(WRITE)
                 .keys(RW, UPDATE)
                 .since(FeatureLevel.RELEASE_3),

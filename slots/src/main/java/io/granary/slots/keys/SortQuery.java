@@ -213,7 +213,8 @@ final class SortQuery implements AutoCloseable {
         if (keepsOrder && first == end(size)) {
             return;
         }
-        SortedSetCursor cursor = keepsOrder ? set.cursor(descending ? size - 1 - first : first, end(size) - first, descending) : set.cursor();
+        SortedSetCursor cursor = keepsOrder
+                ? set.cursor(descending ? size - 1 - first : first, end(size) - first, descending) : set.cursor();
         while (cursor.next()) {
             add(cursor.member());
         }

@@ -8,11 +8,11 @@ package io.granary.slots.keyspace;
  * this process begins the scan again: as Redis allows, the client may then get elements twice, but it misses none.
  *
  * <p>Some clients send each call to another node, at random: those that read from replicas, and programs that scan a cluster like a single
- * server. Their scans would begin again and again. So a cursor also counts how often this has happened. At the highest count, the scan goes on
- * at the position, as in Redis: it ends, but may miss elements.
+ * server. Their scans would begin again and again. So a cursor also counts how often this has happened. At the highest count, the scan goes
+ * on at the position, as in Redis: it ends, but may miss elements.
  *
- * <p>A cursor has 53 bits at most, because JavaScript has no longer integers. From the top: the count, the mark, the position, and the number
- * of the slot if there are several. That leaves few bits for a mark. So SCAN only returns positions that are multiples of a {@link
+ * <p>A cursor has 53 bits at most, because JavaScript has no longer integers. From the top: the count, the mark, the position, and the
+ * number of the slot if there are several. That leaves few bits for a mark. So SCAN only returns positions that are multiples of a {@link
  * Layout#step}, and the lowest bits of the position are the second part of the mark and of the count.
  */
 public final class CursorMark {

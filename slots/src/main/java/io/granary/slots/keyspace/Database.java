@@ -80,8 +80,8 @@ final class Database {
 
     /** @param used the number of slots, from {@code first} on, that can have keys */
     Database(
-            int index, int slots, int first, int used, RemovedTrees[] removedTrees, KeyHash keyHash, KeyspaceStats stats, MemoryGroups groups,
-            Reclaimer reclaimer) {
+            int index, int slots, int first, int used, RemovedTrees[] removedTrees, KeyHash keyHash, KeyspaceStats stats,
+            MemoryGroups groups, Reclaimer reclaimer) {
         this.index = index;
         this.slots = slots;
         this.first = first;
@@ -302,7 +302,8 @@ final class Database {
     /** The memory that the hash tables of this database use. */
     TableFigures tables() {
         DatabaseTotals sums = totals;
-        return sums == null ? TableFigures.NONE : new TableFigures(sums.tableBytes.sum(), sums.movingBytes.sum(), (int) sums.movingTables.sum());
+        return sums == null ? TableFigures.NONE
+                : new TableFigures(sums.tableBytes.sum(), sums.movingBytes.sum(), (int) sums.movingTables.sum());
     }
 
     /**

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The keys that FLUSHALL and FLUSHDB have removed, for as long as they may come back.
  *
  * <p>A flush detaches the tables of all slots, and {@link Reclaimer} frees their records later. If a user may want the keys back, the
- * reclaimer only counts the records as free, and puts the tables here. So a flush is as fast as without this, and the keys no longer count as
- * used memory. The node gives the tables up when their time is over or when it needs their memory. Then the reclaimer frees them.
+ * reclaimer only counts the records as free, and puts the tables here. So a flush is as fast as without this, and the keys no longer count
+ * as used memory. The node gives the tables up when their time is over or when it needs their memory. Then the reclaimer frees them.
  */
 public final class FlushedKeys {
 
@@ -113,8 +113,8 @@ public final class FlushedKeys {
     }
 
     /**
-     * Gives up whole flushes, the oldest first, while all kept keys together take more than this number of bytes, or far too many tables. The
-     * largest flush stays, however large it is: of several flushes, it is the one that an operator regrets.
+     * Gives up whole flushes, the oldest first, while all kept keys together take more than this number of bytes, or far too many tables.
+     * The largest flush stays, however large it is: of several flushes, it is the one that an operator regrets.
      */
     public synchronized void limit(long mostBytes) {
         long excess = bytes() - mostBytes;
@@ -153,8 +153,8 @@ public final class FlushedKeys {
     }
 
     /**
-     * Takes a table of the latest flush until this unix time in milliseconds; null if there is none. The caller {@linkplain #putBack puts it
-     * back} with the keys that are left.
+     * Takes a table of the latest flush until this unix time in milliseconds; null if there is none. The caller {@linkplain #putBack puts
+     * it back} with the keys that are left.
      */
     public @Nullable DetachedTable take(long untilMs) {
         for (DetachedTable table : tables.descendingMap().values()) {

@@ -69,7 +69,8 @@ public final class KeyEvents {
     }
 
     /**
-     * Tells the followers of all stores of changes from now on ({@link SlotStore#follower}). A node without search indexes has no followers.
+     * Tells the followers of all stores of changes from now on ({@link SlotStore#follower}). A node without search indexes has no
+     * followers.
      */
     public synchronized void follow() {
         if (!followed) {

@@ -308,8 +308,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /**
-     * Whether the keys of a database are a copy of those of a server outside. The node neither expires nor evicts them by itself. The answer
-     * stays valid while the caller holds the lock of a slot.
+     * Whether the keys of a database are a copy of those of a server outside. The node neither expires nor evicts them by itself. The
+     * answer stays valid while the caller holds the lock of a slot.
      */
     public boolean isCopy(int database) {
         return copy != NO_COPY && (copy == ALL_SERVERS || numbers.standaloneServer(database) == copy);
@@ -320,7 +320,9 @@ public final class Keyspace implements AutoCloseable {
         return copy != NO_COPY;
     }
 
-    /** Sets which keys are such a copy: those of a standalone server, of the cluster (-1), or of {@link #ALL_SERVERS}. All locks are held. */
+    /**
+     * Sets which keys are such a copy: those of a standalone server, of the cluster (-1), or of {@link #ALL_SERVERS}. All locks are held.
+     */
     public void copyTo(int standaloneServer) {
         copy = standaloneServer;
     }
@@ -482,7 +484,10 @@ public final class Keyspace implements AutoCloseable {
         return all ? flush.runAll(database, keptSince) : flush.run(database, keptSince);
     }
 
-    /** Whether {@link #flushed} does not have all keys of the latest flushes yet, because a snapshot reads them or because they are being counted. */
+    /**
+     * Whether {@link #flushed} does not have all keys of the latest flushes yet, because a snapshot reads them or because they are being
+     * counted.
+     */
     public boolean isFlushing() {
         return stats.toFree() > 0 || reclaimer.isCounting();
     }
@@ -514,7 +519,8 @@ public final class Keyspace implements AutoCloseable {
 
     /**
      * Does a bounded step of background work: frees flushed data, moves keys to their new memory groups, continues to move large
-     * tables, and gives memory back to the system. Call this method now and then without any slot's lock. Returns whether there is more to do.
+     * tables, and gives memory back to the system. Call this method now and then without any slot's lock. Returns whether there is more to
+     * do.
      */
     public boolean reclaim() {
         boolean more = freeFlushed();

@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * The right to take the locks of stripes in any order, which one thread has at a time. A script needs it if it learns its slots only
  * while it runs: after its first write, it can release no lock.
  *
- * <p>The holder always gets its locks. A thread with one lock waits for no other. A thread that is collecting several locks has done no work
- * yet, so it releases them when the holder waits for one of them ({@link StripeLocks#lock}). The permit has no next holder until this thread has
- * all its locks. Otherwise a series of scripts could delay a failover for ever.
+ * <p>The holder always gets its locks. A thread with one lock waits for no other. A thread that is collecting several locks has done no
+ * work yet, so it releases them when the holder waits for one of them ({@link StripeLocks#lock}). The permit has no next holder until this
+ * thread has all its locks. Otherwise a series of scripts could delay a failover for ever.
  */
 public final class LockingPermit {
 

@@ -32,6 +32,7 @@ public record MemoryGroup(
     /** Whether a key matches this group; it belongs to the first one that it matches. For tools: commands use a {@link GroupMatcher}. */
     public boolean contains(int selected, byte[] key) {
         String text = new String(key, StandardCharsets.ISO_8859_1);
-        return !name.equals(DEFAULT) && (database < 0 || database == selected) && (prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith));
+        return !name.equals(DEFAULT) && (database < 0 || database == selected)
+                && (prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith));
     }
 }

@@ -7,7 +7,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Background work in bounded steps. It frees the records of flushed tables, and removed large values, without any slot's lock. Flushed
- * keys that may come back are counted first, and freed when {@link FlushedKeys} gives them up. It also continues to move large tables that no thread writes to any more.
+ * keys that may come back are counted first, and freed when {@link FlushedKeys} gives them up. It also continues to move large tables that
+ * no thread writes to any more.
  */
 final class Reclaimer {
 

@@ -10,7 +10,9 @@ final class Regrouping {
 
     private static final int BUCKETS_PER_STEP = 56;
 
-    /** The data of so many buckets fits into the cache. It is read ahead, so that the cache misses overlap and take place without the lock. */
+    /**
+     * The data of so many buckets fits into the cache. It is read ahead, so that the cache misses overlap and take place without the lock.
+     */
     private static final int BUCKETS_UNDER_ONE_LOCK = 14;
 
     private final Keyspace keyspace;

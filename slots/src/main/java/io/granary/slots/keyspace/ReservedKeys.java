@@ -37,8 +37,8 @@ public final class ReservedKeys {
     }
 
     /**
-     * Whether programs must not find a key: many of them delete all keys that KEYS and SCAN return, and in Redis there is nothing like these
-     * keys.
+     * Whether programs must not find a key: many of them delete all keys that KEYS and SCAN return, and in Redis there is nothing like
+     * these keys.
      */
     public static boolean isHidden(MemorySegment key, long offset, int length) {
         return hasIndexes(key, offset, length) || isOfFollowing(key, offset, length);

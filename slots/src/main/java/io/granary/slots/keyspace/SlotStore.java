@@ -290,7 +290,9 @@ public final class SlotStore extends WritableRecords {
         return fieldDeadlines;
     }
 
-    /** No field is due for removal before this unix time in milliseconds. Large values round up to a second. May be read without the lock. */
+    /**
+     * No field is due for removal before this unix time in milliseconds. Large values round up to a second. May be read without the lock.
+     */
     public long earliestFieldExpiryMs() {
         FieldDeadlines deadlines = fieldDeadlines;
         return deadlines == null ? FieldDeadlines.NEVER : deadlines.earliestMs();

@@ -5,7 +5,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 
-/** Chooses slots at random for RANDOMKEY. The probability of a slot is proportional to the number of its keys at one moment. For any thread. */
+/**
+ * Chooses slots at random for RANDOMKEY. The probability of a slot is proportional to the number of its keys at one moment. For any thread.
+ */
 final class SlotWeights {
 
     private static final int INITIAL = 16;

@@ -279,8 +279,9 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     }
 
     /**
-     * Removes the key of a long string, and gives its cell to a record with an empty string of the same kind. Returns that record. The caller
-     * has called {@link #keepWithoutValue} for both, so this needs no memory. A snapshot that still reads the string has a copy of the old key.
+     * Removes the key of a long string, and gives its cell to a record with an empty string of the same kind. Returns that record. The
+     * caller has called {@link #keepWithoutValue} for both, so this needs no memory. A snapshot that still reads the string has a copy of
+     * the old key.
      */
     public long adopt(long record, long hash, SlotStore from, long source, long sourceHash) {
         long header = header(record);

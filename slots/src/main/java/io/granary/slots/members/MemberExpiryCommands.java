@@ -220,7 +220,8 @@ public final class MemberExpiryCommands {
         int[] live = IntStream.range(4, end)
                 .filter(arg -> !members.find(request.bytes(), request.offset(arg), request.length(arg)) || !call.isPast(members.expiryMs()))
                 .toArray();
-        Effects effects = call.rewrite(4 + live.length).arg(family.command("PERSIST")).arg(request, 1).arg(family.keyword()).arg(live.length);
+        Effects effects = call.rewrite(4 + live.length).arg(family.command("PERSIST")).arg(request, 1).arg(family.keyword())
+                .arg(live.length);
         for (int arg : live) {
             effects.arg(request, arg);
         }

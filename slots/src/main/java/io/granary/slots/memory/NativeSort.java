@@ -44,8 +44,8 @@ public final class NativeSort {
     }
 
     /**
-     * As {@link #sort}, but only the first {@code wanted} numbers are right afterwards. If they are few, most others need one comparison: with
-     * the last one that is wanted so far.
+     * As {@link #sort}, but only the first {@code wanted} numbers are right afterwards. If they are few, most others need one comparison:
+     * with the last one that is wanted so far.
      */
     public static void sortFirst(MemorySegment numbers, long count, long wanted, Order order) {
         long room = Math.min(count, 2 * wanted + SHORT_RUN);

@@ -109,8 +109,9 @@ final class SystemMemory {
     }
 
     /**
-     * Splits the huge page of which some pages are about to be given back. Their content may be lost. {@link #decommit} alone would only unmap
-     * them: Linux would keep the whole huge page, and charge it to the container, until memory runs short. MADV_FREE splits it at once.
+     * Splits the huge page of which some pages are about to be given back. Their content may be lost. {@link #decommit} alone would only
+     * unmap them: Linux would keep the whole huge page, and charge it to the container, until memory runs short. MADV_FREE splits it at
+     * once.
      */
     void splitHugePage(long address, long bytes) {
         advise(address, bytes, MADV_FREE_LINUX);

@@ -146,8 +146,8 @@ final class NumberedNames {
     }
 
     /**
-     * Visits the names of some numbers once each, with the count of the further entries of the number. The numbers of a group's consumers mostly
-     * follow each other, so this is one walk through the tree. The visitor must not use the tree.
+     * Visits the names of some numbers once each, with the count of the further entries of the number. The numbers of a group's consumers
+     * mostly follow each other, so this is one walk through the tree. The visitor must not use the tree.
      */
     void visit(int[] numbers, int factsBytes, ObjLongConsumer<Name> visitor) {
         Arrays.sort(numbers);

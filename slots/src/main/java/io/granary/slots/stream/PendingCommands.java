@@ -31,7 +31,8 @@ public final class PendingCommands {
                         + "stream.")
                 .flags(WRITE, FAST)
                 .keys(RW, UPDATE),
-        Command.of("XPENDING", "key group [[IDLE min-idle-time:integer] start:string end:string count [consumer]]", PendingCommands::pending)
+        Command.of("XPENDING", "key group [[IDLE min-idle-time:integer] start:string end:string count [consumer]]",
+                PendingCommands::pending)
                 .doc("5.0.0", "O(N) with N being the number of elements returned, so asking for a small fixed number of entries "
                         + "per call is O(1). O(M), where M is the total number of entries scanned when used with the IDLE "
                         + "filter. When the command returns just the summary and the list of consumers is small, it runs in "

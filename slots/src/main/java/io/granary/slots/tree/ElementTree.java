@@ -116,7 +116,8 @@ public final class ElementTree extends BlockTree implements Elements {
     // -- changes
 
     /**
-     * Adds an element behind the last one. Returns its number. If it has a name, the caller has just searched {@link #names} for it in vain.
+     * Adds an element behind the last one. Returns its number. If it has a name, the caller has just searched {@link #names} for it in
+     * vain.
      */
     public int add(MemorySegment from, long offset, int length) {
         int number = (int) size();

@@ -419,7 +419,10 @@ public final class ScoreTree extends ScoreOrder {
         return elementsBefore() + index;
     }
 
-    /** Removes at most {@code max} expired members, and returns their number. The visitor sees each one first, and must not change the value. */
+    /**
+     * Removes at most {@code max} expired members, and returns their number. The visitor sees each one first, and must not change the
+     * value.
+     */
     public int expire(long nowMs, int max, Consumer<ScoreEntry> visitor) {
         int removed = (int) Math.min(max, countExpired(nowMs));
         for (int i = 0; i < removed; i++) {

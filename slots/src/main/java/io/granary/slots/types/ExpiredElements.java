@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Removes expired fields of hashes and members of sets and sorted sets that no command accesses, and the keys without any elements afterwards.
+ * Removes expired fields of hashes and members of sets and sorted sets that no command accesses, and the keys without any elements
+ * afterwards.
  *
  * <p>{@link FieldDeadlines} tells where the next element expires, so a step costs nothing while no element has expired. Only one
  * thread may use an instance at a time.

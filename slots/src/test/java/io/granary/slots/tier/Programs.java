@@ -25,7 +25,10 @@ public final class Programs {
                 .orElseThrow(() -> new AssertionError(program + " is not installed. " + ADVICE));
     }
 
-    /** The path of a file that {@code .ci/install} puts below the {@code target} of the repository, such as {@code redis-6/bin/redis-server}. */
+    /**
+     * The path of a file that {@code .ci/install} puts below the {@code target} of the repository, such as
+     * {@code redis-6/bin/redis-server}.
+     */
     public static Path installed(String file) {
         requireLaterTier(file);
         Path path = Path.of("..", "target", file).toAbsolutePath().normalize();
@@ -41,6 +44,7 @@ public final class Programs {
     }
 
     private static void requireLaterTier(String needed) {
-        assertNotEquals(Tier.VERIFY, Tier.current(), () -> "./mvnw verify needs only a JDK, so a test with " + needed + " needs the tag system");
+        assertNotEquals(Tier.VERIFY, Tier.current(),
+                () -> "./mvnw verify needs only a JDK, so a test with " + needed + " needs the tag system");
     }
 }

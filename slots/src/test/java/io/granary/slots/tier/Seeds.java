@@ -36,8 +36,8 @@ public final class Seeds {
     }
 
     /**
-     * As {@link #ofSimulation(int)}, for a test with the tag {@code either}. The tier system plays the seeds that have found a bug instead. A
-     * developer who chooses no seed gets both.
+     * As {@link #ofSimulation(int)}, for a test with the tag {@code either}. The tier system plays the seeds that have found a bug instead.
+     * A developer who chooses no seed gets both.
      */
     public static LongStream ofSimulation(int usual, long... findings) {
         if (Tier.current() == Tier.SYSTEM) {

@@ -182,7 +182,8 @@ class CommandCostsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"list BY nosort", "list BY nosort DESC", "sorted BY nosort", "sorted BY nosort DESC", "list DESC", "list ALPHA"})
+    @ValueSource(strings = {"list BY nosort", "list BY nosort DESC", "sorted BY nosort", "sorted BY nosort DESC", "list DESC",
+            "list ALPHA"})
     void aLimitGivesAPartOfTheWholeOrder(String options) {
         server.ask("RPUSH list" + numbers(200, " #"));
         server.ask("ZADD sorted" + numbers(200, " # #"));
@@ -195,7 +196,8 @@ class CommandCostsTest {
     @Test
     void theFirstOfManyNumbersNeedAboutOneComparisonEachAndKeepTheirOrderIfEqual() {
         long[] numbers = new Random(1).longs(10_000, 0, 1_000_000).toArray();
-        long[] expected = Arrays.stream(numbers).boxed().sorted(Comparator.comparingLong(n -> n / 1000)).limit(20).mapToLong(n -> n).toArray();
+        long[] expected = Arrays.stream(numbers).boxed().sorted(Comparator.comparingLong(n -> n / 1000)).limit(20)
+                .mapToLong(n -> n).toArray();
         int[] comparisons = {0};
         NativeSort.sortFirst(MemorySegment.ofArray(numbers), numbers.length, 20, (one, other) -> {
             comparisons[0]++;

@@ -308,7 +308,8 @@ public final class InProcess implements Conversation {
     }
 
     private int slotOf(int argument) {
-        return keyspace.numbers().areDistributed(database) ? Slot.of(request.bytes(), request.offset(argument), request.length(argument)) : 0;
+        return keyspace.numbers().areDistributed(database)
+                ? Slot.of(request.bytes(), request.offset(argument), request.length(argument)) : 0;
     }
 
     private void run(Command<SlotCall> command) {

@@ -53,7 +53,8 @@ class LongStringSnapshotTest {
         public void piece(CutString string, int position, long offset, int length) {
             assertThat(position).isEqualTo(shown.size());
             assertThat(string.expiryMs()).isEqualTo(-1);
-            assertThat(string.memory().asSlice(string.keyOffset(), string.keyLength()).toArray(ValueLayout.JAVA_BYTE)).isEqualTo(ascii("key"));
+            assertThat(string.memory().asSlice(string.keyOffset(), string.keyLength()).toArray(ValueLayout.JAVA_BYTE))
+                    .isEqualTo(ascii("key"));
             shown.writeBytes(string.memory().asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE));
         }
 

@@ -77,12 +77,14 @@ public final class RequestsFromSyntax {
 
     private static final List<String> JSON = List.of(
             "1", "{}", "\"\\\"x\\\"\"", "[".repeat(127) + "]".repeat(127), "-2", "0.5", "true", "null", "[]", "{\"a\":{\"b\":null}}",
-            "[1,2]", "{\"c\":null,\"n\":1}", "[".repeat(126) + "]".repeat(126), "{", "18446744073709551615", "1e308", "9223372036854775807");
+            "[1,2]", "{\"c\":null,\"n\":1}", "[".repeat(126) + "]".repeat(126), "{", "18446744073709551615", "1e308",
+            "9223372036854775807");
     private static final List<String> INTEGERS =
             List.of("0", "1", "2", "3", "-1", "7", "100", "9223372036854775807", "-9223372036854775808", "4294967295", "x", "1.5");
     private static final List<String> TIMES = List.of("100", "32503680000", "32503680000000", "0", "1", "-1", "9223372036854775807", "x");
     private static final List<String> DOUBLES = List.of("0", "1", "2.5", "-1", "13.4", "inf", "-inf", "(1", "1e308", "nan", "x");
-    private static final List<String> TEXTS = List.of("a", "b", "c", "d", "1", "2", "2.5", "\"\"", "x", "[a", "-", "+", "abcdefgh".repeat(20));
+    private static final List<String> TEXTS = List.of("a", "b", "c", "d", "1", "2", "2.5", "\"\"", "x", "[a", "-", "+",
+            "abcdefgh".repeat(20));
 
     private final Random random;
     private boolean wrongCounts = true;

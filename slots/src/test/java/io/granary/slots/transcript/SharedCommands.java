@@ -16,17 +16,19 @@ import java.util.stream.Stream;
 public final class SharedCommands {
 
     private static final List<String> KEYS = List.of(
-            "string", "bitmap", "hyperloglog", "generic", "hash", "list", "set", "sorted_set", "geo", "stream", "array", "vector_set", "other");
+            "string", "bitmap", "hyperloglog", "generic", "hash", "list", "set", "sorted_set", "geo", "stream", "array",
+            "vector_set", "other");
     private static final List<String> QUESTIONS = List.of(
             "TYPE %s", "PEXPIRETIME %s", "GET %s", "LRANGE %s 0 -1", "SMEMBERS %s", "HGETALL %s", "HPEXPIRETIME %s FIELDS 4 a b c d",
-            "ZRANGE %s 0 -1 WITHSCORES", "XRANGE %s - +", "XPENDING %s a", "XPENDING %s b", "ARSCAN %s 0 99999", "VCARD %s", "VGETATTR %s a");
+            "ZRANGE %s 0 -1 WITHSCORES", "XRANGE %s - +", "XPENDING %s a", "XPENDING %s b", "ARSCAN %s 0 99999", "VCARD %s",
+            "VGETATTR %s a");
 
     /** Commands after which keys or fields could expire while a test runs. */
     private static final Set<String> BRIEF = Set.of("EXPIRE", "HEXPIRE", "HPEXPIRE", "PEXPIRE", "PSETEX", "SETEX");
 
     /**
-     * Options with the same effect, or with which a server waits, and an offset with which strings would have 512 MB. And Redis 8.8 sends two
-     * replies to SET with GET and an invalid digest, and crashes at a VRANDMEMBER with the lowest count.
+     * Options with the same effect, or with which a server waits, and an offset with which strings would have 512 MB. And Redis 8.8 sends
+     * two replies to SET with GET and an invalid digest, and crashes at a VRANDMEMBER with the lowest count.
      */
     private static final List<String> AVOIDED = List.of(" EX ", " PX ", " BLOCK ", " 4294967295", " IFDEQ ", " IFDNE ");
 

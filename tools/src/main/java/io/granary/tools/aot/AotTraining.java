@@ -51,7 +51,8 @@ public final class AotTraining {
             new AotTraining(dist, stage).play();
             remove(stage);
         } catch (IOException e) {
-            System.out.println("No AOT cache, the launchers will start slower. The logs are in " + stage + ". The reason: " + e.getMessage());
+            System.out.println("No AOT cache, the launchers will start slower. The logs are in " + stage + ". The reason: "
+                    + e.getMessage());
         }
         Files.writeString(dist.resolve("lib/built"), "");
     }

@@ -137,7 +137,8 @@ public final class Backup {
     }
 
     /**
-     * Makes this folder a backup with some keys of another one, and without its functions, users and settings. It replaces an earlier excerpt.
+     * Makes this folder a backup with some keys of another one, and without its functions, users and settings. It replaces an earlier
+     * excerpt.
      *
      * @param wanted is asked for each key that counts in the other backup
      */

@@ -100,8 +100,8 @@ final class NodeList {
         for (JsonNode node : entries) {
             if (isPrimary(node)) {
                 SlotSet importing = importing(node);
-                primaries.add(new Primary(node.path("host").asText(), Integer.toString(node.path("port").asInt()), node.path("name").asText(),
-                        SlotSet.ALL.minus(ownedByOthers(node)).minus(importing), importing));
+                primaries.add(new Primary(node.path("host").asText(), Integer.toString(node.path("port").asInt()),
+                        node.path("name").asText(), SlotSet.ALL.minus(ownedByOthers(node)).minus(importing), importing));
             }
         }
         return primaries;

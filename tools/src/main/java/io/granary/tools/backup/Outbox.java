@@ -173,7 +173,8 @@ final class Outbox implements AutoCloseable {
         List<Frame> replies = new ArrayList<>();
         synchronized (memory.turn(address)) {
             for (int from = 0; from < keys.size(); from = replies.size()) {
-                int count = memory.fitting(keys.subList(from, keys.size()), sizes.subList(from, keys.size()), database, address, connection);
+                int count = memory.fitting(keys.subList(from, keys.size()), sizes.subList(from, keys.size()), database, address,
+                        connection);
                 replies.addAll(connection.callAll(values.subList(from, from + count)));
             }
         }

@@ -25,10 +25,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Gives a cluster the users, settings and search indexes of a backup, with the commands that an operator would use on one node. The nodes share the
- * changes. Users that can log in to the cluster already stay as they are, and so do settings that were changed there, unless the operator
- * allows to replace them. The user with which the nodes log in to each other always stays, and so does the user of this connection:
- * otherwise a restoration could lock out both.
+ * Gives a cluster the users, settings and search indexes of a backup, with the commands that an operator would use on one node. The nodes
+ * share the changes. Users that can log in to the cluster already stay as they are, and so do settings that were changed there, unless the
+ * operator allows to replace them. The user with which the nodes log in to each other always stays, and so does the user of this
+ * connection: otherwise a restoration could lock out both.
  */
 public final class SharedRestoration {
 
@@ -134,7 +134,8 @@ public final class SharedRestoration {
     private void restoreSynonyms(Connection connection, String index, List<String> pairs) throws IOException {
         Map<String, List<Object>> words = new LinkedHashMap<>();
         for (int i = 0; i + 1 < pairs.size(); i += 2) {
-            words.computeIfAbsent(pairs.get(i), group -> new ArrayList<>(List.of("FT.SYNUPDATE", bytes(index), bytes(group)))).add(bytes(pairs.get(i + 1)));
+            words.computeIfAbsent(pairs.get(i), group -> new ArrayList<>(List.of("FT.SYNUPDATE", bytes(index), bytes(group))))
+                    .add(bytes(pairs.get(i + 1)));
         }
         for (Map.Entry<String, List<Object>> group : words.entrySet()) {
             change(connection, "synonyms " + ShownName.of(group.getKey()) + " of " + ShownName.of(index), group.getValue());

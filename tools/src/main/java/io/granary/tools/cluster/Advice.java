@@ -135,7 +135,8 @@ final class Advice {
         String meet = Stream.of(Formation.meet(replica.address(), replica.self().busPort())).map(String::valueOf)
                 .collect(Collectors.joining(" "));
         return "If you have removed " + replica.address() + ", stop it. Otherwise a node of its shard has started from an older folder. "
-                + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and " + call.apply(primary, meet)
+                + "To keep the data of the replica, run " + call.apply(replica, "CLUSTER FAILOVER TAKEOVER") + " and "
+                + call.apply(primary, meet)
                 + ", and check again. To keep those of the primary, run " + call.apply(replica, "CLUSTER RESET") + " and "
                 + survey.caller().program() + " add-node " + replica.address() + " " + primary.address() + " --replica"
                 + survey.caller().options();
@@ -154,7 +155,8 @@ final class Advice {
 
     /** One call reaches one node, or all. */
     private String saveAgain(NodeReport node, NodeProblem problem, String command) {
-        return "Make room on its disk, and run " + (survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command));
+        return "Make room on its disk, and run "
+                + (survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command));
     }
 
     // ---- problems that follow from others ----
@@ -210,12 +212,13 @@ final class Advice {
 
     /**
      * Tells to start these nodes, and what to do if that is impossible. If one of them owns slots, it names all nodes that are
-     * down: a replica that has just started does not take over, a primary that has just started waits for its replicas, and a former primary
-     * may have the only copy of the data.
+     * down: a replica that has just started does not take over, a primary that has just started waits for its replicas, and a former
+     * primary may have the only copy of the data.
      */
     Remedy start(List<NodeReport> needed) {
         boolean owners = needed.stream().anyMatch(node -> !node.slots().isEmpty());
-        List<NodeReport> down = owners ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
+        List<NodeReport> down = owners
+                ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
         String command = survey.caller().start();
         String start = "Start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
         NodeReport first = down.getFirst();
@@ -234,7 +237,8 @@ final class Advice {
     }
 
     private Remedy moreReplicas(NodeReport primary, NodeProblem problem) {
-        List<NodeReport> replicas = survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
+        List<NodeReport> replicas = survey.reports().stream()
+                .filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
         // no node can join while some members do not reach each other
         return causedBy(primary, replicas).or(this::againstVotes).orElseGet(() -> {
             List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();

@@ -9,15 +9,16 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * What clients get from the owners of the slots. Only the owner's word counts, because the other nodes send clients there. A node that refuses
- * the user of this tool may serve other users.
+ * What clients get from the owners of the slots. Only the owner's word counts, because the other nodes send clients there. A node that
+ * refuses the user of this tool may serve other users.
  *
  * @param unserved the slots that can be neither read nor written
  * @param readOnly the slots that can only be read
  */
 record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
 
-    private static final Set<ProblemCode> OF_CONNECTIONS = Set.of(ProblemCode.NODE_LOGIN, ProblemCode.CERTIFICATE_REFUSED, ProblemCode.NODE_UNREACHABLE);
+    private static final Set<ProblemCode> OF_CONNECTIONS = Set.of(ProblemCode.NODE_LOGIN, ProblemCode.CERTIFICATE_REFUSED,
+            ProblemCode.NODE_UNREACHABLE);
 
     static Availability of(Survey survey) {
         SlotSet readable = SlotSet.EMPTY;
@@ -43,13 +44,15 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
     }
 
     private static SlotSet hit(NodeReport node, Effect effect) {
-        return node.problems().stream().filter(problem -> problem.effect() == effect).map(NodeProblem::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+        return node.problems().stream().filter(problem -> problem.effect() == effect).map(NodeProblem::slots)
+                .reduce(SlotSet.EMPTY, SlotSet::plus);
     }
 
     /** The slots of the standalone servers that the node has a port for. */
     SlotSet standaloneSlots(NodeReport node) {
         List<StandaloneReport> servers = survey.isCluster() ? StandaloneReport.of(node.info()) : List.of();
-        return SlotSet.of(IntStream.range(0, servers.size()).filter(server -> servers.get(server).port() > 0).map(StandaloneDatabases::slotOfServer));
+        return SlotSet.of(IntStream.range(0, servers.size()).filter(server -> servers.get(server).port() > 0)
+                .map(StandaloneDatabases::slotOfServer));
     }
 
     /** Whether a problem stops the clients of a node's standalone port, although the slot of the server is served. */

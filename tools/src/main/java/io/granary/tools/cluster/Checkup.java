@@ -57,7 +57,8 @@ public final class Checkup {
         List<NodeReport> members = survey.members().answering();
         Checkup checkup = new Checkup(members.isEmpty() ? survey : survey.members());
         if (!members.isEmpty()) {
-            survey.outsiders().forEach(node -> checkup.add(Kind.NODE_OUTSIDE, node, node.address() + " belongs to no cluster; granary add-node "
+            survey.outsiders().forEach(node -> checkup.add(Kind.NODE_OUTSIDE, node,
+                    node.address() + " belongs to no cluster; granary add-node "
                     + node.address() + " " + members.getFirst().address() + " adds it to this one"));
         }
         checkup.refusals();
@@ -82,7 +83,8 @@ public final class Checkup {
                 .collect(Collectors.groupingBy(NodeReport::contact, LinkedHashMap::new, Collectors.toList()));
         refusing.forEach((contact, nodes) -> {
             NodeReport first = nodes.getFirst();
-            String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
+            String verb = nodes.size() == 1
+                    ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
             findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + contact.reason(),
                     contact instanceof Contact.LockedOut out ? new Advice(survey).entrance(nodes, out.lock()) : Remedy.NONE,
                     addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
@@ -101,8 +103,9 @@ public final class Checkup {
         SlotSet uncovered = SlotSet.ALL.minus(survey.ownedByRunning());
         SlotSet several = survey.coveredTwice();
         if (!uncovered.isEmpty()) {
-            findings.add(new Finding(Kind.SLOT_UNCOVERED, slots(uncovered) + " without an owner" + (survey.down().isEmpty() ? "" : " that answers"),
-                    Remedy.NONE, List.of(), uncovered).with(Urgency.NO_OWNER));
+            findings.add(new Finding(Kind.SLOT_UNCOVERED,
+                    slots(uncovered) + " without an owner" + (survey.down().isEmpty() ? "" : " that answers"), Remedy.NONE, List.of(),
+                    uncovered).with(Urgency.NO_OWNER));
         }
         if (!several.isEmpty()) {
             List<String> owners = addresses(survey.primaries().stream().filter(primary -> primary.slots().intersects(several)).toList());
@@ -114,17 +117,20 @@ public final class Checkup {
     /** The owner of a slot is the node that claims it. If several nodes claim it, the one with the highest config epoch is the owner. */
     private void views() {
         Map<String, SlotSet> owned = new HashMap<>();
-        for (NodeReport primary : survey.primaries().stream().sorted(Comparator.comparingLong(node -> node.self().configEpoch())).toList()) {
+        for (NodeReport primary : survey.primaries().stream()
+                .sorted(Comparator.comparingLong(node -> node.self().configEpoch())).toList()) {
             owned.replaceAll((_, slots) -> slots.minus(primary.slots()));
             owned.put(primary.id(), primary.slots());
         }
         for (NodeReport witness : survey.answering().stream().filter(node -> !node.known().isEmpty()).toList()) {
             Map<String, SlotSet> seen = witness.known().stream().filter(entry -> !entry.inHandshake())
                     .collect(Collectors.toMap(NodeEntry::id, entry -> SlotSet.of(entry.slots()), SlotSet::plus));
-            SlotSet different = owned.entrySet().stream().map(owner -> owner.getValue().minus(seen.getOrDefault(owner.getKey(), SlotSet.EMPTY)))
+            SlotSet different = owned.entrySet().stream()
+                    .map(owner -> owner.getValue().minus(seen.getOrDefault(owner.getKey(), SlotSet.EMPTY)))
                     .reduce(SlotSet.EMPTY, SlotSet::plus);
             if (!different.isEmpty()) {
-                findings.add(Finding.of(Kind.VIEW_DIFFERS, witness, witness.address() + " sees other owners of " + slots(different), different));
+                findings.add(Finding.of(Kind.VIEW_DIFFERS, witness, witness.address() + " sees other owners of " + slots(different),
+                        different));
             }
             survey.answering().stream().filter(node -> !seen.containsKey(node.id()))
                     .forEach(node -> add(Kind.NODE_UNKNOWN, witness, witness.address() + " does not know " + node.address()));
@@ -156,7 +162,8 @@ public final class Checkup {
         inOnePlace(owners, node -> node.location().host())
                 .forEach(primary -> add(Kind.SAME_HOST, primary, "all replicas of " + primary.address() + " are on its own host"));
         inOnePlace(survey.primaries(), NodeReport::zone)
-                .forEach(primary -> add(Kind.SAME_ZONE, primary, "all replicas of " + primary.address() + " are in its own zone, " + primary.zone()));
+                .forEach(primary -> add(Kind.SAME_ZONE, primary,
+                        "all replicas of " + primary.address() + " are in its own zone, " + primary.zone()));
     }
 
     /** The primaries that have all their replicas in their own place, although the cluster has several places. */

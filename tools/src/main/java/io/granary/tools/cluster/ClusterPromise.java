@@ -168,9 +168,11 @@ public final class ClusterPromise {
 
     /** Why the promise would make a primary refuse all writes if it had only these replicas; empty if it would not. */
     Optional<String> refusedWrites(NodeReport primary, List<NodeReport> replicas) {
-        return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary)) ? Optional.empty()
-                : Optional.of("with the promise zones, " + primary.address() + " takes no write without a replica in another availability-zone. "
-                        + "Add one first, or run " + survey.command("promise", "on"));
+        return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary))
+                ? Optional.empty()
+                : Optional.of("with the promise zones, " + primary.address()
+                        + " takes no write without a replica in another availability-zone. Add one first, or run "
+                        + survey.command("promise", "on"));
     }
 
     /** The warning for a primary with a quorum that has only these replicas; empty if it has any. */

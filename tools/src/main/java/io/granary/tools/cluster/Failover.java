@@ -91,7 +91,9 @@ public final class Failover {
         });
     }
 
-    /** Why a replica is too small for the data of its shard; empty if it is not. If the primary may be down, refused writes are no reason. */
+    /**
+     * Why a replica is too small for the data of its shard; empty if it is not. If the primary may be down, refused writes are no reason.
+     */
     public Optional<String> lackOfRoom(NodeReport replica, Manner manner) {
         return ignoresMemory ? Optional.empty() : survey.find(replica.self().primaryId())
                 .flatMap(primary -> MemoryLimit.lackAsPrimary(replica, primary, manner != Manner.HAND_OVER, survey));

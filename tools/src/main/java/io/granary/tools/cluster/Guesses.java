@@ -80,7 +80,8 @@ final class Guesses {
         String limit = " (" + info.text("maxmemory_human") + ")";
         problems.add(node.limitedBytes() >= node.maxMemory()
                 ? ofOwnSlots(ProblemCode.MEMORY_FULL, Effect.NO_WRITES, "refuses writes, because its memory is full" + limit)
-                : ofOwnSlots(ProblemCode.MEMORY_FULL, Effect.AT_RISK, "will soon refuse writes, because its memory is nearly full" + limit));
+                : ofOwnSlots(ProblemCode.MEMORY_FULL, Effect.AT_RISK,
+                        "will soon refuse writes, because its memory is nearly full" + limit));
     }
 
     private void files() {

@@ -81,7 +81,8 @@ public record HotKeys(List<Key> keys, List<String> problems) {
         }
         Map<String, Frame> figures = Replies.map(reply.items().getFirst());
         // with SAMPLE, a session counts only one of so many commands
-        double perSecond = Math.max(1, number(figures.get("sample-ratio"))) * 1000 / Math.max(1, number(figures.get("collection-duration-ms")));
+        double perSecond = Math.max(1, number(figures.get("sample-ratio"))) * 1000 / Math.max(1,
+                number(figures.get("collection-duration-ms")));
         Map<String, Key> keys = new LinkedHashMap<>();
         sums(figures.get("by-cpu-time-us")).forEach((name, usec) ->
                 keys.put(name, new Key(node, bytes(name), usec * perSecond / 1_000_000, 0)));

@@ -25,8 +25,9 @@ public final class JoiningPromise {
     public void requirePossible() throws IOException {
         if (promise.isLinearizable()) {
             if (NodePromise.of(newcomer).isEmpty()) {
-                throw new IOException(newcomer.address() + " runs " + newcomer.version() + ", which cannot keep the promise of this cluster; "
-                        + "nothing was changed. Start it with Granary 0.3, or run " + survey.command("promise", "off"));
+                throw new IOException(newcomer.address() + " runs " + newcomer.version()
+                        + ", which cannot keep the promise of this cluster; nothing was changed. Start it with Granary 0.3, or run "
+                        + survey.command("promise", "off"));
             }
         } else if (arePrimariesLinearizable() && !isLinearizable(newcomer)) {
             throw new IOException(newcomer.address() + " lacks cluster-write-quorum or cluster-linearizable-reads, which the primaries of "

@@ -82,8 +82,9 @@ public final class Leaving {
 
     /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */
     public Optional<NodeReport> waitingPrimary() {
-        return survey.primaries().stream().filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
-                && (survey.involved(problem).contains(leaver) || follows(primary)))).findFirst();
+        return survey.primaries().stream()
+                .filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
+                        && (survey.involved(problem).contains(leaver) || follows(primary)))).findFirst();
     }
 
     /**

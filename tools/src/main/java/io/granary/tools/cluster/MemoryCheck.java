@@ -22,16 +22,18 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * Keeps a command that puts keys into primaries from filling them. A full cache accepts each key and evicts another one, so its replies tell
- * nothing. The command therefore asks three times:
+ * Keeps a command that puts keys into primaries from filling them. A full cache accepts each key and evicts another one, so its replies
+ * tell nothing. The command therefore asks three times:
  *
  * <ol>
  *   <li>before its first step, with an estimate of all keys: {@link #requireRoom}, or {@link #requireRoomForSlots};
- *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing: {@link #fitting};
+ *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing:
+ *       {@link #fitting};
  *   <li>at its end: {@link #evictions}.
  * </ol>
  *
- * <p>Keys that fit must not be refused, also if they fill a node. So the first estimate is a low one, and the batches come close to the limit.
+ * <p>Keys that fit must not be refused, also if they fill a node. So the first estimate is a low one, and the batches come close to the
+ * limit.
  *
  * <p>Several threads may use a check.
  */

@@ -110,8 +110,8 @@ public record MemoryLimit(
     }
 
     /**
-     * Why a node is too small to take the place of a primary, and how to raise its limit; empty if it is not. A replica ignores its limits, so
-     * it would lose keys only after a failover.
+     * Why a node is too small to take the place of a primary, and how to raise its limit; empty if it is not. A replica ignores its limits,
+     * so it would lose keys only after a failover.
      *
      * @param onlyEvictions whether to ignore limits at which the node would refuse writes, and keep its keys
      */

@@ -29,7 +29,8 @@ import java.util.stream.Collectors;
 final class NodeFindings {
 
     /** The reasons for {@code cluster_state:fail}. */
-    static final Set<ProblemCode> OF_CLUSTER_STATE = Set.of(NO_CLUSTER, NO_MAJORITY, AWAITS_REPLICA, SHARD_FAILED, SLOTS_UNOWNED, UNCONFIRMED_SLOTS);
+    static final Set<ProblemCode> OF_CLUSTER_STATE = Set.of(NO_CLUSTER, NO_MAJORITY, AWAITS_REPLICA, SHARD_FAILED, SLOTS_UNOWNED,
+            UNCONFIRMED_SLOTS);
 
     private final Survey survey;
     private final Availability availability;
@@ -47,7 +48,8 @@ final class NodeFindings {
     static List<Finding> in(Survey survey, Availability availability) {
         NodeFindings found = new NodeFindings(survey, availability);
         survey.complaints().filter(each -> !found.isToldOtherwise(each.node(), each.problem())).collect(Collectors.groupingBy(
-                each -> new Statement(found.kind(each.node(), each.problem()), each.problem().cause()), LinkedHashMap::new, Collectors.toList()))
+                each -> new Statement(found.kind(each.node(), each.problem()), each.problem().cause()), LinkedHashMap::new,
+                Collectors.toList()))
                 .forEach(found::add);
         found.flushedKeys();
         survey.answering().forEach(found::openSlots);
@@ -101,7 +103,8 @@ final class NodeFindings {
         if (availability.closesPort(complaint)) {
             return Urgency.STANDALONE_FAILS;
         }
-        return problem.is(ProblemCode.CERTIFICATE_EXPIRES) && problem.number("seconds-left", SECONDS_A_DAY) < SECONDS_A_DAY ? Urgency.DEADLINE
+        return problem.is(ProblemCode.CERTIFICATE_EXPIRES) && problem.number("seconds-left", SECONDS_A_DAY) < SECONDS_A_DAY
+                ? Urgency.DEADLINE
                 : problem.isOneOf(Advice.ROOTS) ? Urgency.CAUSES_OTHERS : Urgency.NONE;
     }
 
@@ -142,11 +145,13 @@ final class NodeFindings {
     private void openSlots(NodeReport node) {
         Map<String, SlotSet> ends = new TreeMap<>();
         for (OpenSlot open : node.self().open()) {
-            ends.merge((open.importing() ? "imports from " : "migrates to ") + survey.name(open.peerId()), SlotSet.of(open.slot()), SlotSet::plus);
+            ends.merge((open.importing() ? "imports from " : "migrates to ") + survey.name(open.peerId()), SlotSet.of(open.slot()),
+                    SlotSet::plus);
         }
         Complaint told = node.problems().stream().filter(problem -> problem.is(SLOT_OPEN)).findFirst()
                 .map(problem -> new Complaint(node, problem)).orElse(null);
-        ends.forEach((end, slots) -> findings.add(new Finding(Kind.SLOT_OPEN, Checkup.slots(slots) + " left open: " + node.address() + " " + end,
-                advice.closeSlots(), List.of(node.address().toString()), slots, Urgency.NONE, told)));
+        ends.forEach((end, slots) ->
+                findings.add(new Finding(Kind.SLOT_OPEN, Checkup.slots(slots) + " left open: " + node.address() + " " + end,
+                        advice.closeSlots(), List.of(node.address().toString()), slots, Urgency.NONE, told)));
     }
 }

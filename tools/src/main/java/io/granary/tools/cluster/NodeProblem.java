@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param advice the usual remedy; may be empty
  */
 public record NodeProblem(
-        String code, Effect effect, long sinceMs, SlotSet slots, List<String> nodes, String cause, String advice, Map<String, String> facts) {
+        String code, Effect effect, long sinceMs, SlotSet slots, List<String> nodes, String cause, String advice,
+        Map<String, String> facts) {
 
     /** Reads the reply to PROBLEMS. An effect of a later release counts as a risk. */
     public static List<NodeProblem> parseAll(Frame reply) {

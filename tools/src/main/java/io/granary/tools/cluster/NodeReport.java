@@ -115,7 +115,8 @@ public record NodeReport(
     /** What is wrong with the node: what it says itself, or else what its other replies reveal. */
     public List<NodeProblem> problems() {
         if (!reachable()) {
-            boolean explained = told != null && told.stream().anyMatch(each -> each.effect() == Effect.NO_SERVICE) || holdsAllCommands(told);
+            boolean explained = told != null && told.stream().anyMatch(each -> each.effect() == Effect.NO_SERVICE)
+                    || holdsAllCommands(told);
             return !answersLater() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this));
         }
         List<NodeProblem> problems = told == null ? Guesses.about(this) : told;

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 /**
  * Lets a primary hear of the new owner of some slots on the bus, before CLUSTER SETSLOT tells it.
  *
- * <p>THE DANGER. Redis 7.0.13 to 7.0.15 and 7.2.0 to 7.2.3 mark a slot if a message of its owner does not claim it. A node with a marked slot
- * of its own gives it to any other node that claims it, even with a lower config epoch, and deletes the keys. SETSLOT NODE does not
+ * <p>THE DANGER. Redis 7.0.13 to 7.0.15 and 7.2.0 to 7.2.3 mark a slot if a message of its owner does not claim it. A node with a marked
+ * slot of its own gives it to any other node that claims it, even with a lower config epoch, and deletes the keys. SETSLOT NODE does not
  * remove the mark. A message of the owner does, unless it claims exactly the slots that the receiver already knows.
  *
  * <p>HOW A MARK STAYS. The target of a move sends a message with each slot that it claims. If the source is told first that the target owns

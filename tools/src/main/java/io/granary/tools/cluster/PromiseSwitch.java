@@ -121,7 +121,8 @@ public final class PromiseSwitch {
         Survey now = poll(deadline, missing);
         Optional<String> reason = missing.apply(now);
         if (reason.isPresent()) {
-            throw new ClusterUnhealthy(reason.get() + ". The change is not complete: repeat it, or run " + before.command("promise", "off"));
+            throw new ClusterUnhealthy(reason.get() + ". The change is not complete: repeat it, or run "
+                    + before.command("promise", "off"));
         }
         return now;
     }

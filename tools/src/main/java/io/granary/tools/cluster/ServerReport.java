@@ -35,7 +35,8 @@ public final class ServerReport {
 
     /** Whether the report comes from a port of the server itself, and not from a standalone port of a cluster. */
     public static boolean isOwnPort(NodeReport report) {
-        return report.info().fields().values().stream().anyMatch(value -> value.startsWith("name=t") && value.endsWith(",port=" + report.address().port()));
+        return report.info().fields().values().stream()
+                .anyMatch(value -> value.startsWith("name=t") && value.endsWith(",port=" + report.address().port()));
     }
 
     /** Whether a node was not surveyed because it belongs to no cluster and never can. */

@@ -11,16 +11,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first line of {@code status}, {@code check}, {@code top} and the dashboard: what clients get, and the most urgent step of the operator.
+ * The first line of {@code status}, {@code check}, {@code top} and the dashboard: what clients get, and the most urgent step of the
+ * operator.
  *
- * @param text a sentence without its full stop: {@code No client is served for 5,461 slots; start 10.0.0.1:7001; if it is lost for good, ...}
+ * @param text a sentence without its full stop: {@code No client is served for 5,461 slots; start 10.0.0.1:7001; if it is lost for good,
+ *     ...}
  * @param shown the finding that the text contains as a whole; null if there is none
  * @param remedy the step with which the text ends
  */
 public record Service(Level level, String text, @Nullable Finding shown, Remedy remedy) {
 
     /** A cluster may have these for good, by intention. */
-    private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT, Kind.BUILDS_DIFFER);
+    private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT,
+            Kind.BUILDS_DIFFER);
 
     /** More findings or nodes that are alike are only counted. */
     private static final int ALIKE_MAX = 2;
@@ -91,15 +94,16 @@ public record Service(Level level, String text, @Nullable Finding shown, Remedy 
     }
 
     /**
-     * As {@link #besides}, for a short report. One cause, such as a wrong password, gives each pair of nodes a problem. So the first of many
-     * findings with one code stands for the others.
+     * As {@link #besides}, for a short report. One cause, such as a wrong password, gives each pair of nodes a problem. So the first of
+     * many findings with one code stands for the others.
      */
     public List<Finding> briefly(List<Finding> findings) {
         List<Finding> others = besides(findings);
         List<Finding> brief = new ArrayList<>();
         for (Finding finding : others) {
             List<Finding> alike = others.stream()
-                    .filter(other -> other.source() != null && other.code().equals(finding.code()) && other.kind() == finding.kind()).toList();
+                    .filter(other -> other.source() != null && other.code().equals(finding.code())
+                            && other.kind() == finding.kind()).toList();
             if (alike.size() <= ALIKE_MAX) {
                 brief.add(finding);
             } else if (finding.equals(alike.getFirst())) {
@@ -130,7 +134,8 @@ public record Service(Level level, String text, @Nullable Finding shown, Remedy 
 
     private static String extent(SlotSet slots, SlotSet standalone) {
         return slots.size() == Slot.COUNT ? ""
-                : " for " + Phrases.count(slots.size(), "slot", "slots") + (slots.intersects(standalone) ? " and at the standalone port" : "");
+                : " for " + Phrases.count(slots.size(), "slot", "slots")
+                        + (slots.intersects(standalone) ? " and at the standalone port" : "");
     }
 
     /** @param failure what clients suffer */

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes after its condition: only the
- * operator can know whether the other site is gone or only cut off. A command that gives keys up comes last.
+ * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes after its condition: only
+ * the operator can know whether the other site is gone or only cut off. A command that gives keys up comes last.
  */
 final class SiteAdvice {
 

@@ -18,8 +18,9 @@ public record SiteRole(String state, long epoch, String other, String otherState
     /** Empty if the node belongs to no pair, or has not answered. */
     public static Optional<SiteRole> of(NodeReport node) {
         InfoText info = node.info();
-        return info.text("site_state").isEmpty() ? Optional.empty() : Optional.of(new SiteRole(info.text("site_state"), info.number("site_epoch"),
-                info.text("site_other"), info.text("site_other_state"), info.number("following_complete_up_to_ms")));
+        return info.text("site_state").isEmpty()
+                ? Optional.empty() : Optional.of(new SiteRole(info.text("site_state"), info.number("site_epoch"),
+                        info.text("site_other"), info.text("site_other_state"), info.number("following_complete_up_to_ms")));
     }
 
     /** The role in the latest epoch. Only the owner of slot 0 knows about the other site, and how complete a standby is. */

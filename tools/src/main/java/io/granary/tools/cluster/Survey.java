@@ -54,8 +54,8 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     public static Survey spreadingFrom(Collection<Address> seeds, Access access) {
         Survey first = of(seeds, access);
         Set<String> asked = first.answering().stream().map(NodeReport::id).collect(Collectors.toSet());
-        List<NodeEntry> others = first.answering().stream().filter(report -> !report.isOutsider()).limit(1).flatMap(report -> report.known().stream())
-                .filter(entry -> !asked.contains(entry.id()) && !entry.inHandshake()).toList();
+        List<NodeEntry> others = first.answering().stream().filter(report -> !report.isOutsider()).limit(1)
+                .flatMap(report -> report.known().stream()).filter(entry -> !asked.contains(entry.id()) && !entry.inHandshake()).toList();
         Map<Address, NodeReport> places = new LinkedHashMap<>();
         first.reports.forEach(report -> places.put(report.address(), report));
         Set<Address> more = others.stream().map(NodeEntry::address)
@@ -76,7 +76,10 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return new Survey(reports.values().stream().sorted(BY_ADDRESS).toList(), access.caller()).withUnheardClaims();
     }
 
-    /** The first node may have missed the last claim of a node that is down. If slots seem to have no owner, the other nodes may know that claim. */
+    /**
+     * The first node may have missed the last claim of a node that is down. If slots seem to have no owner, the other nodes may know that
+     * claim.
+     */
     private Survey withUnheardClaims() {
         SlotSet unowned = reports.stream().map(NodeReport::slots).reduce(SlotSet.ALL, SlotSet::minus);
         List<NodeEntry> claims = unowned.isEmpty() ? List.of() : answering().stream().flatMap(witness -> witness.known().stream())
@@ -243,8 +246,8 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     }
 
     /**
-     * The other nodes that a problem names, as far as they are members. A primary that waits for its replicas wants to be regarded as failed,
-     * so it does not count as unreachable.
+     * The other nodes that a problem names, as far as they are members. A primary that waits for its replicas wants to be regarded as
+     * failed, so it does not count as unreachable.
      */
     public List<NodeReport> involved(NodeProblem problem) {
         return reports.stream().filter(report -> problem.nodes().contains(report.address().toString())

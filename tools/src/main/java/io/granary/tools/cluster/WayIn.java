@@ -37,7 +37,8 @@ public final class WayIn {
     }
 
     /**
-     * Gives a user all rights. If the user does not get in with the password that the operator has given, it becomes a password of this user.
+     * Gives a user all rights. If the user does not get in with the password that the operator has given, it becomes a password of this
+     * user.
      *
      * @param access the user, who is the default user without a name
      */

@@ -55,7 +55,8 @@ final class AwaitedMoments {
     }
 
     /**
-     * Removes the moments whose data has arrived, and all before them: if the data of a later moment is there, nothing earlier is on its way.
+     * Removes the moments whose data has arrived, and all before them: if the data of a later moment is there, nothing earlier is on its
+     * way.
      *
      * @param recorded the recordings and the offsets at which they end
      * @param missed gets the removed moments that cannot be restored

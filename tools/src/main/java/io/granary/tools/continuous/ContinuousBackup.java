@@ -170,7 +170,8 @@ public final class ContinuousBackup {
             Files.createDirectories(folder);
             for (String name : List.of(RECORDINGS, MOMENTS, SHARED, LOCK, "nodes.json")) {
                 if (Files.exists(folder.resolve(name))) {
-                    throw new IOException(folder + " holds something else (" + name + "); name a new folder, or that of a continuous backup");
+                    throw new IOException(folder + " holds something else (" + name
+                            + "); name a new folder, or that of a continuous backup");
                 }
             }
         }

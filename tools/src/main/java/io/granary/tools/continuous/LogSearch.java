@@ -55,8 +55,8 @@ final class LogSearch {
     }
 
     /**
-     * Whether a log lacks all that its predecessor has behind the succession. A replica tells the offset that it had when it learned the new
-     * replication ID, and its primary may have had more.
+     * Whether a log lacks all that its predecessor has behind the succession. A replica tells the offset that it had when it learned the
+     * new replication ID, and its primary may have had more.
      */
     private boolean losesRest(Succession succession) {
         return !sameUpTo(succession.previousId(), succession.until() + 1).contains(succession.id());

@@ -232,8 +232,8 @@ final class Receivers implements AutoCloseable {
     // ---- new snapshots, old recordings
 
     /**
-     * Begins a new recording if a log is longer than its snapshot, because a restoration has to replay the whole log. Also does so if a file
-     * is damaged, because it makes all later moments of the recording useless.
+     * Begins a new recording if a log is longer than its snapshot, because a restoration has to replay the whole log. Also does so if a
+     * file is damaged, because it makes all later moments of the recording useless.
      */
     void replaceRecordings() throws IOException {
         for (Receiver receiver : receivers.values()) {

@@ -278,7 +278,8 @@ final class Recording {
      */
     static void read(Segment segment, long to, Commands commands) throws IOException {
         long at = segment.first();
-        try (FileChannel file = FileChannel.open(segment.file(), StandardOpenOption.READ); IncrementReader reader = new IncrementReader(file)) {
+        try (FileChannel file = FileChannel.open(segment.file(), StandardOpenOption.READ);
+                IncrementReader reader = new IncrementReader(file)) {
             while (at < to && reader.next()) {
                 ByteBuffer requests = reader.requests();
                 int length = (int) Math.min(to - at, requests.remaining());

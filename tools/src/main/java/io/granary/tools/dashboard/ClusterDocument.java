@@ -65,12 +65,14 @@ record ClusterDocument(
         List<Finding> findings = Checkup.all(survey, 0);
         Service service = Service.of(survey, findings);
         List<Finding> others = service.briefly(findings).stream().filter(finding -> !IN_THE_PICTURE.contains(finding.kind())).toList();
-        List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice).limit(PROBLEMS_SHOWN).toList();
+        List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice)
+                .limit(PROBLEMS_SHOWN).toList();
         return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
                 service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),
                 survey.lastBackup(), ClusterPromise.of(survey).map(ClusterPromise::text).orElse(""),
                 SiteRole.of(survey).map(SiteRole::facts).orElse(null), values(picture.total()),
-                picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(), moves(picture));
+                picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(),
+                moves(picture));
     }
 
     private static Node of(NodePicture node, int shard, Topology topology) {

@@ -35,7 +35,7 @@ final class HotKeySearch implements Route {
         HotKeys found = HotKeys.measure(
                 picture.get().nodes().stream().filter(node -> node.problem() == null).map(NodePicture::address).toList(), access, SECONDS);
         return new Document(SECONDS, found.keys().stream().limit(SHOWN).map(key -> new Key(
-                Base64.getUrlEncoder().withoutPadding().encodeToString(key.name()), ReadableText.of(key.name(), false), key.node().toString(),
-                key.time(), key.bytesPerSecond())).toList(), found.problems());
+                Base64.getUrlEncoder().withoutPadding().encodeToString(key.name()), ReadableText.of(key.name(), false),
+                key.node().toString(), key.time(), key.bytesPerSecond())).toList(), found.problems());
     }
 }

@@ -21,8 +21,8 @@ final class KeyView implements Route {
      * @param length this and the next ones are those of the {@link Part}
      */
     record Document(
-            String name, String text, String type, String encoding, long ttlMs, long memory, int slot, int database, String node, long length,
-            @Nullable String content, int cut, List<String> columns, List<List<String>> rows, String after) {}
+            String name, String text, String type, String encoding, long ttlMs, long memory, int slot, int database, String node,
+            long length, @Nullable String content, int cut, List<String> columns, List<List<String>> rows, String after) {}
 
     private final Access access;
     private final Supplier<Picture> picture;

@@ -43,8 +43,9 @@ record Sample(
     }
 
     /**
-     * This sample with the view that a server without a cluster has of its primary or its replicas. While a replica has its primary, it tells
-     * nothing: the primary may have another address for it. The replicas of a standalone port are members of a cluster, and tell nothing either.
+     * This sample with the view that a server without a cluster has of its primary or its replicas. While a replica has its primary, it
+     * tells nothing: the primary may have another address for it. The replicas of a standalone port are members of a cluster, and tell
+     * nothing either.
      *
      * @param watched the ID by which the dashboard knows the node
      */

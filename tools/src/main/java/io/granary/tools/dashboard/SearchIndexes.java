@@ -57,9 +57,9 @@ final class SearchIndexes implements Route {
             Map<String, Frame> facts = Replies.map(field);
             fields.add(text(facts, "attribute") + " " + text(facts, "type"));
         }
-        return new Index(ReadableText.of(name), text(definition, "key_type") + " " + text(definition, "prefixes"), String.join(", ", fields),
-                Math.round(number(info, "num_docs")), number(info, "total_index_memory_sz_mb") * BYTES_PER_MB, number(info, "percent_indexed"),
-                Math.round(number(info, "hash_indexing_failures")));
+        return new Index(ReadableText.of(name), text(definition, "key_type") + " " + text(definition, "prefixes"),
+                String.join(", ", fields), Math.round(number(info, "num_docs")), number(info, "total_index_memory_sz_mb") * BYTES_PER_MB,
+                number(info, "percent_indexed"), Math.round(number(info, "hash_indexing_failures")));
     }
 
     private static String text(Map<String, Frame> facts, String name) {

@@ -153,7 +153,8 @@ final class Sizes {
         List<Frame> replies = questions.isEmpty() ? List.of() : connection.callAll(questions);
         for (int i = 0; i < keys.size(); i++) {
             if (replies.get(2 * i + 1) instanceof IntegerFrame(long bytes)) {
-                now.add(new Large(KeySearch.encoded(keys.get(i)), ReadableText.of(keys.get(i)), replies.get(2 * i).text(), database, bytes));
+                now.add(new Large(KeySearch.encoded(keys.get(i)), ReadableText.of(keys.get(i)), replies.get(2 * i).text(),
+                        database, bytes));
             }
         }
     }

@@ -103,7 +103,8 @@ final class Timeline {
             add(Weight.GOOD, name + " answers again");
         }
         if (then != State.CLUSTER_DOWN && now == State.CLUSTER_DOWN) {
-            addNode(Weight.BAD, "cluster down", name, nodes -> (nodes == 1 ? name + " calls" : nodes + " nodes call") + " the cluster down");
+            addNode(Weight.BAD, "cluster down", name,
+                    nodes -> (nodes == 1 ? name + " calls" : nodes + " nodes call") + " the cluster down");
         }
     }
 

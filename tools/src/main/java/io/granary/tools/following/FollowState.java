@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The reply of a node to CLUSTER FOLLOW STATUS.
  *
  * @param source the server that was named when the cluster began to follow; empty if the cluster follows none
- * @param phase {@code none}, {@code connecting}, {@code copying}, {@code following}, {@code stopped} while no node has a link to the source,
- *        or {@code ended} after a take-over
+ * @param phase {@code none}, {@code connecting}, {@code copying}, {@code following}, {@code stopped} while no node has a link to the
+ *        source, or {@code ended} after a take-over
  * @param tls whether the nodes encrypt their connections to the source
  * @param links one for each primary of the source
  * @param document the whole reply, for programs
@@ -47,8 +47,8 @@ public record FollowState(String source, String phase, boolean tls, String user,
         for (JsonNode each : document.path("links")) {
             String source = each.path("source").asText("");
             String runner = each.path("runner").asText("");
-            links.add(new Link(each.path("link").asText(source), source, runner.isEmpty() ? null : Address.parse(runner), each.path("phase").asText(""), number(each, "keys"),
-                    number(each, "keysTotal"), number(each, "lagMs"),
+            links.add(new Link(each.path("link").asText(source), source, runner.isEmpty() ? null : Address.parse(runner),
+                    each.path("phase").asText(""), number(each, "keys"), number(each, "keysTotal"), number(each, "lagMs"),
                     each.path("problem").asText("")));
         }
         return new FollowState(document.path("source").asText(""), document.path("phase").asText("none"), document.path("tls").asBoolean(),
@@ -93,7 +93,8 @@ public record FollowState(String source, String phase, boolean tls, String user,
 
     private List<String> problemsOfLinks() {
         String problem = document.path("problem").asText("");
-        return links.isEmpty() && !problem.isEmpty() && !problem.equals("null") ? List.of(problem) : links.stream().filter(link -> !link.problem().isEmpty()).map(link -> link.source() + ": " + link.problem()).toList();
+        return links.isEmpty() && !problem.isEmpty() && !problem.equals("null") ? List.of(problem)
+                : links.stream().filter(link -> !link.problem().isEmpty()).map(link -> link.source() + ": " + link.problem()).toList();
     }
 
     /** Why the nodes had to copy all keys of a primary again. */
@@ -102,8 +103,8 @@ public record FollowState(String source, String phase, boolean tls, String user,
         for (JsonNode link : document.path("links")) {
             int copies = link.path("newCopies").asInt();
             if (copies > 0) {
-                reasons.add("all keys of " + link.path("source").asText() + " were copied again" + (copies == 1 ? "" : ", " + copies + " times")
-                        + ": " + link.path("newCopyReason").asText());
+                reasons.add("all keys of " + link.path("source").asText() + " were copied again"
+                        + (copies == 1 ? "" : ", " + copies + " times") + ": " + link.path("newCopyReason").asText());
             }
         }
         return reasons;

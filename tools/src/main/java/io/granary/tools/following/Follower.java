@@ -84,7 +84,8 @@ public final class Follower implements AutoCloseable {
             links.call(nodes.getFirst(), request.toArray());
         } catch (ErrorReply refusal) {
             throw refusal.says(ErrorText.SYNTAX)
-                    ? new IOException("node " + nodes.getFirst() + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
+                    ? new IOException("node " + nodes.getFirst()
+                            + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
                     : refusal;
         }
     }

@@ -12,8 +12,8 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
- * The login with which the sites of a pair reach each other: a user of its own with a random password. So the pair stores no password of the
- * operator, and goes on when one changes.
+ * The login with which the sites of a pair reach each other: a user of its own with a random password. So the pair stores no password of
+ * the operator, and goes on when one changes.
  */
 public final class PairLogin {
 

@@ -26,8 +26,9 @@ public record PairState(
     private static final Duration WITHOUT_DATE = Duration.ofHours(1);
 
     static PairState of(JsonNode pair) {
-        return new PairState(pair.path("id").asText(), pair.path("epoch").asLong(), pair.path("state").asText(), pair.path("other").asText(),
-                pair.path("otherState").asText(""), pair.path("completeUpTo").asLong(), pair.path("problem").asText(""), pair);
+        return new PairState(pair.path("id").asText(), pair.path("epoch").asLong(), pair.path("state").asText(),
+                pair.path("other").asText(), pair.path("otherState").asText(""), pair.path("completeUpTo").asLong(),
+                pair.path("problem").asText(""), pair);
     }
 
     public boolean isActive() {
@@ -69,6 +70,7 @@ public record PairState(
     public static String time(long unixMs) {
         Instant time = Instant.ofEpochMilli(unixMs);
         boolean recent = Duration.between(time, Instant.now()).abs().compareTo(WITHOUT_DATE) < 0;
-        return DateTimeFormatter.ofPattern(recent ? "HH:mm:ss 'UTC'" : "yyyy-MM-dd HH:mm:ss 'UTC'", Locale.ROOT).format(time.atOffset(ZoneOffset.UTC));
+        return DateTimeFormatter.ofPattern(recent ? "HH:mm:ss 'UTC'" : "yyyy-MM-dd HH:mm:ss 'UTC'", Locale.ROOT)
+                .format(time.atOffset(ZoneOffset.UTC));
     }
 }

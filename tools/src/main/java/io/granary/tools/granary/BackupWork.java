@@ -14,7 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** How much of a backup is done. The length of a snapshot is not known before its end, so the primaries tell how many keys it has so far. */
+/**
+ * How much of a backup is done. The length of a snapshot is not known before its end, so the primaries tell how many keys it has so far.
+ */
 final class BackupWork implements Supplier<Work> {
 
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
 final class CheckCommand implements Callable<Integer> {
 
     private static final int HOT_KEYS_SECONDS_MAX = 3600;
-    private static final Set<Kind> REPAIRED = Set.of(Kind.SLOT_UNCOVERED, Kind.SLOT_OWNERS, Kind.SLOT_OPEN, Kind.STRAY_KEYS, Kind.VIEW_DIFFERS);
+    private static final Set<Kind> REPAIRED = Set.of(Kind.SLOT_UNCOVERED, Kind.SLOT_OWNERS, Kind.SLOT_OPEN, Kind.STRAY_KEYS,
+            Kind.VIEW_DIFFERS);
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_SERVER)
     private List<String> node = List.of();
@@ -54,7 +55,8 @@ final class CheckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Usage.require(options.spec(), replicas >= 0, "--replicas must be 0 at least");
-        Usage.require(options.spec(), hotKeysSeconds >= 0 && hotKeysSeconds <= HOT_KEYS_SECONDS_MAX, "--hot-keys must be in 0.." + HOT_KEYS_SECONDS_MAX);
+        Usage.require(options.spec(), hotKeysSeconds >= 0 && hotKeysSeconds <= HOT_KEYS_SECONDS_MAX,
+                "--hot-keys must be in 0.." + HOT_KEYS_SECONDS_MAX);
         Screen screen = options.screen();
         Survey survey = options.withServers(node);
         Usage.require(options.spec(), !strayKeys || survey.isCluster(), "--search-multiple-owners needs a cluster");

@@ -71,7 +71,10 @@ final class ClusterOptions {
         return local ? access.calledBy(new Caller(caller.program(), true, data.option() + caller.options())) : access;
     }
 
-    /** As {@link Suggestion#of}, with the options of this call for the connection. An empty word stands for the cluster of {@code granary up}. */
+    /**
+     * As {@link Suggestion#of}, with the options of this call for the connection. An empty word stands for the cluster of
+     * {@code granary up}.
+     */
     String suggestion(String... words) {
         return Suggestion.of(Stream.of(words).filter(word -> !word.isEmpty()).toArray(String[]::new)) + patientAccess().caller().options();
     }

@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Creates a cluster from empty nodes.",
             "Each primary gets the same number of slots. Replicas are in other availability zones and on other hosts than "
-                    + "their primaries if possible. The command returns when all nodes report that the cluster is ok. If it was interrupted, run it again. If "
-                    + "the nodes already form this cluster, nothing changes."})
+                    + "their primaries if possible. The command returns when all nodes report that the cluster is ok. If it was "
+                    + "interrupted, run it again. If the nodes already form this cluster, nothing changes."})
 final class CreateCommand implements Callable<Integer> {
 
     private static final int PRIMARIES_LEAST = 3;

@@ -78,7 +78,8 @@ final class FailoverCommand implements Callable<Integer> {
                 : successorsOn(Host.named(hostName), survey, failover);
         List<String> lacks = replicas.stream().flatMap(replica -> failover.lackOfRoom(replica, manner()).stream()).toList();
         if (!lacks.isEmpty()) {
-            throw new IOException("a replica is too small; nothing was changed. " + MemoryOption.ALTERNATIVE + "\n" + String.join("\n", lacks));
+            throw new IOException("a replica is too small; nothing was changed. " + MemoryOption.ALTERNATIVE + "\n"
+                    + String.join("\n", lacks));
         }
         if (manner() == Manner.HAND_OVER) {
             for (NodeReport replica : replicas) {

@@ -14,7 +14,8 @@ final class FileReports {
     static void print(Screen screen, List<FileReport> reports) {
         Table table = new Table("file", "bytes", "keys", "expiring", "commands", "state");
         for (FileReport report : reports) {
-            String state = report.problem() == null ? "ok" + report.remarks().stream().map(remark -> "; " + remark).collect(Collectors.joining())
+            String state = report.problem() == null
+                    ? "ok" + report.remarks().stream().map(remark -> "; " + remark).collect(Collectors.joining())
                     : (report.torn() ? "torn end: " : "damaged: ") + report.problem() + "; good up to " + report.goodBytes();
             table.row(report.name(), Table.grouped(report.bytes()), Table.grouped(report.keys()),
                     Table.grouped(report.expiring()), Table.grouped(report.commands()), state);

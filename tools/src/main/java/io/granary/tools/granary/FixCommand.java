@@ -82,7 +82,8 @@ final class FixCommand implements Callable<Integer> {
         if (decided) {
             screen.say("nothing is wrong with the slots");
         }
-        SlotSet undecided = steps.stream().filter(RepairStep.Forget.class::isInstance).map(RepairStep::slots).findAny().orElse(SlotSet.EMPTY);
+        SlotSet undecided = steps.stream().filter(RepairStep.Forget.class::isInstance).map(RepairStep::slots).findAny()
+                .orElse(SlotSet.EMPTY);
         for (NodeReport lost : survey.lostOwners()) {
             SlotSet slots = lost.slots().minus(survey.covered()).minus(undecided);
             if (!slots.isEmpty()) {
@@ -111,7 +112,8 @@ final class FixCommand implements Callable<Integer> {
         }
         boolean givesUp = survey.owners().stream().anyMatch(owner -> !owner.runs());
         // such a node may serve clients, or be the replica that has the keys
-        List<String> untold = survey.reports().stream().filter(each -> each.runs() && !each.reachable() && (givesUp || !each.slots().isEmpty()))
+        List<String> untold = survey.reports().stream()
+                .filter(each -> each.runs() && !each.reachable() && (givesUp || !each.slots().isEmpty()))
                 .map(each -> each.address().toString()).toList();
         Optional<String> reason = problems(survey).stream()
                 .filter(finding -> finding.kind() == Finding.Kind.NODE_DOWN && finding.nodes().stream().anyMatch(untold::contains))
@@ -138,8 +140,8 @@ final class FixCommand implements Callable<Integer> {
     }
 
     /**
-     * A primary that is cut off may have been replaced. With the higher config epoch of a repair, it would take its slots back, and the writes
-     * of its successor would be lost. A primary that has just returned counts as failed for a moment longer, so this waits.
+     * A primary that is cut off may have been replaced. With the higher config epoch of a repair, it would take its slots back, and the
+     * writes of its successor would be lost. A primary that has just returned counts as failed for a moment longer, so this waits.
      */
     private Survey surveyWithoutPartition() throws IOException {
         options.screen().say("... waiting until the primaries reach each other");
@@ -159,7 +161,8 @@ final class FixCommand implements Callable<Integer> {
 
     private static Optional<String> hearsay(Survey survey, List<NodeReport> nodes) {
         return nodes.stream().filter(owner -> !owner.runs()).flatMap(owner -> survey.answering().stream()
-                .filter(witness -> witness.known().stream().anyMatch(entry -> entry.id().equals(owner.id()) && entry.connected() && !entry.isFailing()))
+                .filter(witness -> witness.known().stream()
+                        .anyMatch(entry -> entry.id().equals(owner.id()) && entry.connected() && !entry.isFailing()))
                 .map(witness -> owner.address() + " does not answer this tool (" + owner.problem() + "), but " + witness.address()
                         + " hears it, so it keeps its slots; nothing was changed")).findFirst();
     }

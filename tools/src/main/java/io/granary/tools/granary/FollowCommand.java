@@ -51,8 +51,8 @@ final class FollowCommand implements Callable<Integer> {
     private SourceLogin login = new SourceLogin();
 
     @Option(names = "--standby",
-            description = "keep NEW as a standby of the Granary cluster OLD, for another region. For two clusters that form a pair already, "
-                    + "renew their addresses and their login")
+            description = "keep NEW as a standby of the Granary cluster OLD, for another region. For two clusters that form a "
+                    + "pair already, renew their addresses and their login")
     private boolean standby;
 
     @Option(names = "--standalone-server", paramLabel = "N",
@@ -192,7 +192,8 @@ final class FollowCommand implements Callable<Integer> {
 
     private static String sizes(MemoryEstimate estimate) {
         return "the data take " + Table.size(estimate.dataBytes()) + " at the old side, and " + (estimate.freeBytes().isEmpty()
-                ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(estimate.freeBytes().getAsLong()));
+                ? "the cluster has no maxmemory"
+                : "maxmemory of the cluster leaves room for " + Table.size(estimate.freeBytes().getAsLong()));
     }
 
     /** Only a warning, because Granary may need less memory than the old server. {@link MemoryEstimate#require} decides. */

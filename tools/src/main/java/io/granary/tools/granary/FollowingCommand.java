@@ -25,7 +25,8 @@ final class FollowingCommand implements Callable<Integer> {
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
-    @Option(names = "--stop", description = "end the copy, the following or the pair. The cluster keeps the keys that it has, and accepts writes")
+    @Option(names = "--stop",
+            description = "end the copy, the following or the pair. The cluster keeps the keys that it has, and accepts writes")
     private boolean stop;
 
     @Option(names = "--discard", description = "with --stop: delete the copied keys")
@@ -36,7 +37,8 @@ final class FollowingCommand implements Callable<Integer> {
     private boolean copyAgain;
 
     @Option(names = "--open",
-            description = "let the active site of a pair accept writes after a restart, although it cannot ask whether its standby has taken over")
+            description = "let the active site of a pair accept writes after a restart, although it cannot ask whether its standby has "
+                    + "taken over")
     private boolean open;
 
     @Mixin
@@ -117,14 +119,16 @@ final class FollowingCommand implements Callable<Integer> {
                 + " For a new pair, the standby has to be empty.");
         follower.stop(false);
         options.screen().print(Map.of("ok", true, "source", pair.other()));
-        options.screen().say("The cluster belongs to no pair any more. To end the login of the other site: ACL DELUSER " + SharedUsers.PAIR);
+        options.screen().say("The cluster belongs to no pair any more. To end the login of the other site: ACL DELUSER "
+                + SharedUsers.PAIR);
         return ExitCode.OK;
     }
 
     private int copyAgain(Follower follower, FollowState state) throws IOException {
         String sources = String.join(", ", state.heldSources());
         if (!sources.isEmpty()) {
-            options.consent().require(options.screen(), "Delete the keys that the cluster has from " + sources + ", and copy the present ones?");
+            options.consent().require(options.screen(),
+                    "Delete the keys that the cluster has from " + sources + ", and copy the present ones?");
         }
         if (sources.isEmpty() || follower.copyAgain() == 0) {
             throw new IOException("the cluster does not wait for a new copy; nothing was changed");

@@ -30,7 +30,8 @@ record HotKeyReport(HotKeys keys) {
         }
         Table table = new Table("node", "core", "network", "key");
         keys.keys().stream().limit(SHOWN).forEach(key ->
-                table.row(key.node().toString(), percent(key.time()), Table.size(Math.round(key.bytesPerSecond())) + "/s", CliText.of(new Frame.Bulk(key.name()))));
+                table.row(key.node().toString(), percent(key.time()), Table.size(Math.round(key.bytesPerSecond())) + "/s",
+                        CliText.of(new Frame.Bulk(key.name()))));
         screen.print(table);
     }
 

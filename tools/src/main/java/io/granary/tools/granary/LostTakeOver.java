@@ -26,7 +26,8 @@ final class LostTakeOver {
     /** @param incomplete whether slots may lack keys */
     int run(boolean incomplete) throws IOException {
         PairState pair = follower.state().pair().orElseThrow(() -> new IOException(
-                "the cluster belongs to no pair. To accept writes without the server that it follows: " + options.suggestion("following", node, "--stop")));
+                "the cluster belongs to no pair. To accept writes without the server that it follows: "
+                        + options.suggestion("following", node, "--stop")));
         if (pair.isActive() || pair.isUnconfirmed()) {
             throw new IOException("this site is the active one already"
                     + (pair.isActive() ? "" : ". To let it accept writes: " + options.suggestion("following", node, "--open")));
@@ -39,7 +40,8 @@ final class LostTakeOver {
             pair.difference().ifPresent(screen::warn);
             int served = found.path("otherSiteSlots").asInt();
             screen.warn(served > 0 ? pair.other() + " answers, and accepts writes for " + served + " slots. The take-over closes it."
-                    : "If " + pair.other() + " is only cut off, it accepts writes until it hears of the take-over. Stop its clients if you can.");
+                    : "If " + pair.other() + " is only cut off, it accepts writes until it hears of the take-over. Stop its clients "
+                            + "if you can.");
             options.consent().require(screen, "Take over from " + pair.other() + "?");
             tell(pair, follower.takeOverLost(!slots(found).isEmpty(), options.patientAccess()));
         } catch (ErrorReply failure) {
@@ -55,7 +57,8 @@ final class LostTakeOver {
                     : "To swap the roles without a loss: " + options.suggestion("take-over", node)));
         }
         if (pair.isClosed() && !incomplete) {
-            throw new ClusterUnhealthy("this site is closed, so it cannot check whether a restart has lost keys. To take over with the keys that it has, run "
+            throw new ClusterUnhealthy(
+                    "this site is closed, so it cannot check whether a restart has lost keys. To take over with the keys that it has, run "
                     + options.suggestion("take-over", node, "--lost", "--incomplete"));
         }
         if (!slots(found).isEmpty() && !incomplete) {
@@ -88,7 +91,8 @@ final class LostTakeOver {
         facts.put("standbyLacks", pair.standbyLacks());
         screen.print(facts);
         long completeMs = result.path("completeUpTo").asLong();
-        screen.say(screen.good("This site has taken over from " + pair.other()) + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))
+        screen.say(screen.good("This site has taken over from " + pair.other())
+                + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))
                 + (slots(result).isEmpty() || pair.isClosed() ? "" : ", except for slots " + slots(result)));
         screen.say("Give your applications the address of this site now. When the other one is back: "
                 + PairReport.rejoin(options, pair.other(), result.path("epoch").asLong()));

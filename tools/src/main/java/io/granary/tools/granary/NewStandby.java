@@ -65,14 +65,16 @@ final class NewStandby {
         try (Follower follower = new Follower(standby.survey(), standby.access())) {
             Optional<PairState> present = follower.state().pair();
             if (present.isPresent() && (present.get().isActive() || present.get().isUnconfirmed())) {
-                throw new IOException(standby.address() + " is the active site of a pair. Name the active site first, and then its standby");
+                throw new IOException(standby.address()
+                        + " is the active site of a pair. Name the active site first, and then its standby");
             }
             if (present.isEmpty()) {
                 requireRoom();
                 requireLastingLogin();
             }
             if (dryRun) {
-                screen.say(standby.address() + " has the settings and the room for a standby of " + active.address() + ". Nothing was changed");
+                screen.say(standby.address() + " has the settings and the room for a standby of " + active.address()
+                        + ". Nothing was changed");
             } else {
                 pair(follower);
                 facts.put("state", tell(follower, present.isPresent()).document());
@@ -85,13 +87,15 @@ final class NewStandby {
     private static void requireReady(Side side) throws IOException {
         new Seeds(List.of(side.address()), false).requireCluster(side.survey());
         if (!side.survey().down().isEmpty()) {
-            throw new ClusterUnhealthy("node " + side.survey().down().getFirst().address() + " does not answer. A pair needs all nodes of both sites");
+            throw new ClusterUnhealthy("node " + side.survey().down().getFirst().address()
+                    + " does not answer. A pair needs all nodes of both sites");
         }
         try (Links links = new Links(side.access())) {
             for (NodeReport node : side.survey().members().answering()) {
                 if (links.require(node, "CONFIG", "GET", "cluster-shared").items().stream()
                         .noneMatch(value -> List.of(value.text().split(" ")).containsAll(SHARED))) {
-                    throw new IOException("node " + node.address() + " needs 'cluster-shared " + String.join(" ", SHARED) + "', as all nodes of a pair do");
+                    throw new IOException("node " + node.address() + " needs 'cluster-shared " + String.join(" ", SHARED)
+                            + "', as all nodes of a pair do");
                 }
             }
         }
@@ -129,7 +133,8 @@ final class NewStandby {
     private FollowState tell(Follower follower, boolean renewed) throws IOException {
         Screen screen = options.screen();
         String node = standby.address().toString();
-        Deadline.inSeconds(AGREEMENT_SECONDS).await(() -> follower.state().pair().filter(pair -> pair.isStandby() || pair.epoch() > 0).isPresent());
+        Deadline.inSeconds(AGREEMENT_SECONDS)
+                .await(() -> follower.state().pair().filter(pair -> pair.isStandby() || pair.epoch() > 0).isPresent());
         if (renewed) {
             screen.say(screen.good("The sites have the new addresses and a new login"));
             return follower.state();

@@ -100,7 +100,8 @@ final class PlanVerb {
             SlotCosts bytes = census(survey, plan, Measure.MEMORY);
             Demand demand = memory.newDemand();
             for (Move move : plan.moves()) {
-                demand.addSlots(survey.find(move.source()).orElseThrow(), survey.find(move.target()).orElseThrow(), bytes.sum(move.ranges()));
+                demand.addSlots(survey.find(move.source()).orElseThrow(), survey.find(move.target()).orElseThrow(),
+                        bytes.sum(move.ranges()));
             }
             memory.requireRoomForSlots(demand);
         }
@@ -186,7 +187,8 @@ final class PlanVerb {
 
     private static Work work(Progress progress) {
         Amount slots = new Amount(progress.slots(), progress.slotsInAll(), "slots");
-        return progress.keysInAll() > 0 ? new Work(progress.share(), slots, Amount.keys(progress.keys())) : new Work(progress.share(), slots);
+        return progress.keysInAll() > 0
+                ? new Work(progress.share(), slots, Amount.keys(progress.keys())) : new Work(progress.share(), slots);
     }
 
     /** Moves the slots and shows the progress. Returns the result for programs. */

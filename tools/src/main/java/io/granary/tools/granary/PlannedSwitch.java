@@ -28,12 +28,13 @@ final class PlannedSwitch {
         this.before = before;
         this.options = options;
         if (!before.isStandby()) {
-            throw new IOException(before.isClosed() ? "this site is closed, and is not the standby of " + before.other() + "; granary status tells what to do"
+            throw new IOException(before.isClosed()
+                    ? "this site is closed, and is not the standby of " + before.other() + "; granary status tells what to do"
                     : "this site is the active one already. To swap the roles, run granary take-over " + before.other());
         }
         if (!before.problem().isEmpty() && !standby.reachesOtherSite(options.patientAccess())) {
-            throw new ClusterUnhealthy("a planned switch needs both sites, and " + before.other() + " does not take part (" + before.problem()
-                    + "). If it is lost for good, add --lost");
+            throw new ClusterUnhealthy("a planned switch needs both sites, and " + before.other() + " does not take part ("
+                    + before.problem() + "). If it is lost for good, add --lost");
         }
     }
 
@@ -65,9 +66,11 @@ final class PlannedSwitch {
         });
         PairState last = pair();
         if (!last.isActive()) {
-            throw new ClusterUnhealthy(last.otherState().equals("active") ? "the sites have not swapped their roles; " + last.other() + " still accepts writes"
-                    : "the switch has not ended, and " + last.other() + " may refuse writes. The nodes complete it as soon as both sites work and "
-                            + "reach each other. If one of them is lost for good, run granary take-over --lost at the other one");
+            throw new ClusterUnhealthy(last.otherState().equals("active")
+                    ? "the sites have not swapped their roles; " + last.other() + " still accepts writes"
+                    : "the switch has not ended, and " + last.other()
+                            + " may refuse writes. The nodes complete it as soon as both sites work and reach each other. If one of them "
+                            + "is lost for good, run granary take-over --lost at the other one");
         }
     }
 
@@ -83,7 +86,8 @@ final class PlannedSwitch {
         screen.print(facts);
         screen.say(screen.good("This site has taken over from " + before.other()) + (result.isMissingNode() ? ""
                 : String.format(Locale.ROOT, ": writes paused for %.2f s", result.path("waitedMs").asLong() / 1000.0)));
-        screen.say("Give your applications the address of this site now. " + before.other() + (followed ? " is the standby." : " refuses writes."));
+        screen.say("Give your applications the address of this site now. " + before.other()
+                + (followed ? " is the standby." : " refuses writes."));
         if (!followed) {
             screen.warn("granary: " + before.other() + " does not follow yet. It begins to do so when this site reaches it.");
         }

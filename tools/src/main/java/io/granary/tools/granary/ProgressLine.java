@@ -7,8 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * One line about a long work until it is closed: how much is done, how fast, and the time that is left. On a terminal, it rewrites the line;
- * otherwise it prints a line now and then, with {@code --json} on the error stream. If the user interrupts the work, it says how to continue.
+ * One line about a long work until it is closed: how much is done, how fast, and the time that is left. On a terminal, it rewrites the
+ * line; otherwise it prints a line now and then, with {@code --json} on the error stream. If the user interrupts the work, it says how to
+ * continue.
  */
 final class ProgressLine implements AutoCloseable {
 
@@ -113,8 +114,8 @@ final class ProgressLine implements AutoCloseable {
     }
 
     /**
-     * {@code 512 of 4,096 slots (31 %), 120 slots/s, 45,000 keys/s, 12 s left}. Rates and time count from the beginning of this line, because
-     * an earlier command may have done a part of the work.
+     * {@code 512 of 4,096 slots (31 %), 120 slots/s, 45,000 keys/s, 12 s left}. Rates and time count from the beginning of this line,
+     * because an earlier command may have done a part of the work.
      */
     static String text(Work before, Work now, double seconds) {
         StringBuilder text = new StringBuilder(now.amounts().getFirst().text());

@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Shows or changes what a cluster promises.",
             "With `on`, no failover loses an acknowledged write, every read at a primary is current, and a shard goes on without a silent "
-                    + "replica. With `zones`, each write is also in two availability zones. The command returns when each node has applied and "
-                    + "saved the change. Nodes that join later take it over."})
+                    + "replica. With `zones`, each write is also in two availability zones. The command returns when each node has "
+                    + "applied and saved the change. Nodes that join later take it over."})
 final class PromiseCommand implements Callable<Integer> {
 
     /** Describes the option of the verbs that create a cluster. */
@@ -39,7 +39,8 @@ final class PromiseCommand implements Callable<Integer> {
         Screen screen = options.screen();
         Survey survey = options.cluster(split.cluster()).members();
         PromiseSwitch change = new PromiseSwitch(survey, options.access(), options.deadline(), text -> screen.say("... " + text));
-        ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF ? change.turnOff() : change.turnOn(wanted))
+        ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF
+                ? change.turnOff() : change.turnOn(wanted))
                 .orElseThrow(() -> new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on"));
         survey.reports().stream().filter(node -> !node.reachable())
                 .forEach(node -> screen.warn(node.address() + " does not answer; it gets the new setting when it returns"));

@@ -115,7 +115,9 @@ final class RejoinCommand implements Callable<Integer> {
         }
     }
 
-    /** A standby counts as incomplete until its copy has arrived. So the site stays closed, and can take over again, while no copy can come. */
+    /**
+     * A standby counts as incomplete until its copy has arrived. So the site stays closed, and can take over again, while no copy can come.
+     */
     private void requireActiveOther(Survey site, TakeOver takeOver) throws IOException {
         if (!options.deadline().await(() -> takeOver(site).otherIsActive())) {
             throw new ClusterUnhealthy("this site stays closed, because " + takeOver.other() + " does not answer as the active site. The "
@@ -134,7 +136,8 @@ final class RejoinCommand implements Callable<Integer> {
         Screen screen = options.screen();
         screen.say(screen.good("The surplus is in " + folder) + ": " + Table.counted(result.changed(), "changed key", "changed keys") + ", "
                 + Table.counted(result.deleted(), "deleted key", "deleted keys"));
-        screen.say(surplus.list() + " lists them, and granary restore reads the folder. " + surplus.site() + " is a backup of the whole site");
+        screen.say(surplus.list() + " lists them, and granary restore reads the folder. " + surplus.site()
+                + " is a backup of the whole site");
         screen.say("Changes of users, functions, indexes and settings are not listed, and are only in that backup");
         for (Gap gap : result.gaps()) {
             screen.warn("granary: a gap in " + Checkup.slots(gap.slots()) + ": " + gap.reason()

@@ -109,7 +109,8 @@ final class Screen {
     /** Prints first whether clients are served, unless everything is in order. */
     void sayService(Survey survey) {
         Service service = survey.service();
-        if ((!survey.healthy() || service.level() != Service.Level.COMPLETE) && (survey.isLocked() || !survey.members().answering().isEmpty())) {
+        if ((!survey.healthy() || service.level() != Service.Level.COMPLETE)
+                && (survey.isLocked() || !survey.members().answering().isEmpty())) {
             say(inColour(service.level(), service.text()
                     + (service.level() == Service.Level.COMPLETE ? ", but the nodes do not agree about the cluster yet" : "")));
         }

@@ -86,7 +86,8 @@ final class StatusCommand implements Callable<Integer> {
     /** What the first line does not say. The table shows the nodes that are down. */
     private static List<Finding> otherTasks(Survey survey) {
         return survey.service().briefly(Checkup.all(survey, 0)).stream().filter(finding -> !ONLY_IN_CHECK.contains(finding.kind()))
-                .filter(finding -> finding.kind() != Kind.NODE_DOWN || finding.urgency() == Urgency.LOCKED_OUT || finding.source() != null).toList();
+                .filter(finding -> finding.kind() != Kind.NODE_DOWN || finding.urgency() == Urgency.LOCKED_OUT
+                        || finding.source() != null).toList();
     }
 
     private static Optional<String> builds(Survey survey) {
@@ -97,7 +98,8 @@ final class StatusCommand implements Callable<Integer> {
 
     static String site(SiteRole role) {
         if (!role.isStandby()) {
-            return "This site is " + role.state() + (role.otherState().equals("standby") ? "; its standby is " : "; the other site is ") + role.other();
+            return "This site is " + role.state() + (role.otherState().equals("standby") ? "; its standby is " : "; the other site is ")
+                    + role.other();
         }
         long upToMs = role.completeUpToMs();
         return "This site is the standby of " + role.other()
@@ -110,7 +112,8 @@ final class StatusCommand implements Callable<Integer> {
             if (report.problem() == null) {
                 NodeEntry self = report.self();
                 table.row(self.id().substring(0, SHORT_ID), report.address().toString(), report.zone().isEmpty() ? "-" : report.zone(),
-                        self.role(), primary(self, survey), report.state(), Table.grouped(self.slotCount()), ranges(self.slots()), Table.grouped(report.keys()),
+                        self.role(), primary(self, survey), report.state(), Table.grouped(self.slotCount()), ranges(self.slots()),
+                        Table.grouped(report.keys()),
                         report.info().text("used_memory_human"), uptime(report.info().number("uptime_in_seconds")));
             } else {
                 String id = report.id().isEmpty() ? "-" : report.id().substring(0, SHORT_ID);
@@ -164,8 +167,10 @@ final class StatusCommand implements Callable<Integer> {
         String ports = reports.values().stream().map(StandaloneReport::port).filter(port -> port > 0).distinct().map(String::valueOf)
                 .collect(Collectors.joining(", "));
         // the owner's INFO does not mention a server for which it has neither a port nor keys
-        Optional<String> owner = survey.primaries().stream().filter(primary -> primary.slots().contains(StandaloneDatabases.slotOfServer(number)))
-                .max(Comparator.comparingLong(primary -> primary.self().configEpoch())).map(primary -> " is at " + primary.address() + ", with "
+        Optional<String> owner = survey.primaries().stream()
+                .filter(primary -> primary.slots().contains(StandaloneDatabases.slotOfServer(number)))
+                .max(Comparator.comparingLong(primary -> primary.self().configEpoch())).map(primary ->
+                        " is at " + primary.address() + ", with "
                         + Table.counted(reports.getOrDefault(primary, new StandaloneReport(0, true, 0)).keys(), "key", "keys"));
         return ports.isEmpty() ? Optional.empty()
                 : Optional.of("The standalone server on port " + ports + owner.orElse(" has no owner at present"));

@@ -64,7 +64,8 @@ final class TlsOptions {
 
     /** The same options for the next command. */
     String repeated() {
-        return (on ? " --tls" : "") + repeated("--cacert", authorities) + repeated("--cacertdir", authorityFolder) + repeated("--cert", certificate)
+        return (on ? " --tls" : "") + repeated("--cacert", authorities) + repeated("--cacertdir", authorityFolder)
+                + repeated("--cert", certificate)
                 + repeated("--key", key) + repeated("--sni", serverName) + (trustsAll ? " --insecure" : "");
     }
 

@@ -123,8 +123,8 @@ final class TopCommand implements Callable<Integer> {
         out.println();
         out.println((!survey.ok() ? "not ok: " : service.level() == Service.Level.COMPLETE ? "ok: " : "")
                 + Table.counted(survey.reports().size(), "node", "nodes") + ", "
-                + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " slots served, " : "") + Table.counted(keys, "key", "keys") + ", "
-                + Table.grouped(operations) + " ops/s");
+                + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " slots served, " : "")
+                + Table.counted(keys, "key", "keys") + ", " + Table.grouped(operations) + " ops/s");
         out.flush();
         return text.toString().lines().map(line -> line.substring(0, Math.min(width, line.length())))
                 .collect(Collectors.joining("\n"));

@@ -28,11 +28,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "undo",
         description = {
             "Brings back the keys that FLUSHALL or FLUSHDB has deleted in the last minutes.",
-            "Each primary still has its deleted keys for undo-flush-seconds, unless the machine needs their memory. Keys that were written since stay "
-                    + "as they are."})
+            "Each primary still has its deleted keys for undo-flush-seconds, unless the machine needs their memory. Keys that were written "
+                    + "since stay as they are."})
 final class UndoCommand implements Callable<Integer> {
 
-    @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = "any node of the cluster, also as HOST PORT, or a server without a cluster "
+    @Parameters(arity = "0..2", paramLabel = "HOST:PORT",
+            description = "any node of the cluster, also as HOST PORT, or a server without a cluster "
             + "(default: the cluster of `granary up`)")
     private List<String> node = List.of();
 
@@ -74,8 +75,8 @@ final class UndoCommand implements Callable<Integer> {
 
         /** What a node has done in this undo and in its continuation. */
         Status then(Status next) {
-            return new Status(node, next.deleted, next.running, restored + next.restored, writtenSince + next.writtenSince, next.inMovedSlots,
-                    next.problem, next.isRefused);
+            return new Status(node, next.deleted, next.running, restored + next.restored, writtenSince + next.writtenSince,
+                    next.inMovedSlots, next.problem, next.isRefused);
         }
     }
 
@@ -135,8 +136,8 @@ final class UndoCommand implements Callable<Integer> {
     }
 
     /**
-     * For each primary that knows of no deleted keys, the replica that has the most. The primary has restarted since the flush, or taken over after
-     * its restart.
+     * For each primary that knows of no deleted keys, the replica that has the most. The primary has restarted since the flush, or taken
+     * over after its restart.
      */
     private static List<Status> spare(Survey survey, List<Status> primaries, Links links) {
         // after an undo of the primary, clients may have deleted what a replica still has
@@ -150,13 +151,14 @@ final class UndoCommand implements Callable<Integer> {
     }
 
     /**
-     * Has all nodes of a shard free their deleted keys if a replica has brought them back: its primary had none, or the replica was the primary when
-     * the undo began. A primary tells its replicas itself. Otherwise the next undo would take the keys from another node, also those that
-     * clients have deleted meanwhile.
+     * Has all nodes of a shard free their deleted keys if a replica has brought them back: its primary had none, or the replica was the
+     * primary when the undo began. A primary tells its replicas itself. Otherwise the next undo would take the keys from another node, also
+     * those that clients have deleted meanwhile.
      */
     private static void forgetCopies(Collection<Status> done, Survey survey, Links links) {
         Set<Address> complete = done.stream()
-                .filter(each -> each.problem().isEmpty() && each.inMovedSlots() == 0 && progress(each) > 0).map(Status::node).collect(Collectors.toSet());
+                .filter(each -> each.problem().isEmpty() && each.inMovedSlots() == 0 && progress(each) > 0).map(Status::node)
+                .collect(Collectors.toSet());
         for (NodeReport primary : survey.primaries()) {
             List<NodeReport> replicas = survey.replicasOf(primary);
             if (replicas.stream().anyMatch(each -> complete.contains(each.address()))) {
@@ -241,8 +243,10 @@ final class UndoCommand implements Callable<Integer> {
         }
         for (Status status : statuses) {
             if (status.inMovedSlots() > 0) {
-                screen.warn("granary: " + status.node() + " still has " + Table.counted(status.inMovedSlots(), "deleted key", "deleted keys")
-                        + " of slots that it has given away, and their owner does not take them. Move these slots back, and repeat the command");
+                screen.warn("granary: " + status.node() + " still has "
+                        + Table.counted(status.inMovedSlots(), "deleted key", "deleted keys")
+                        + " of slots that it has given away, and their owner does not take them. Move these slots back, and repeat "
+                        + "the command");
             }
             if (!status.problem().isEmpty()) {
                 screen.warn("granary: node " + status.node() + " has not brought all keys back: " + status.problem()

@@ -71,7 +71,8 @@ final class UpCommand implements Callable<Integer> {
     private @Nullable Integer sentinelPort;
 
     @Option(names = "--metrics-port", paramLabel = "PORT",
-            description = "let new nodes serve /metrics, /healthz and /readyz: the first node on this port, the others on the following ones")
+            description = "let new nodes serve /metrics, /healthz and /readyz: the first node on this port, the others on the "
+                    + "following ones")
     private @Nullable Integer metricsPort;
 
     @Option(names = "--directive", paramLabel = "LINE",
@@ -87,7 +88,8 @@ final class UpCommand implements Callable<Integer> {
     private @Nullable String source;
 
     @Option(names = "--rescue",
-            description = "restart the nodes and give the user all rights, after a rule has locked out this tool; with -a, it gets this password")
+            description = "restart the nodes and give the user all rights, after a rule has locked out this tool; with -a, it gets "
+                    + "this password")
     private boolean rescue;
 
     @Mixin
@@ -107,7 +109,8 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, nodes == null || nodes >= 1 && nodes <= 1000, "--nodes must be in 1..1000");
         Usage.require(spec, port == null || port >= 1 && port <= 55535, "--port must be in 1..55535");
         Usage.require(spec, replicas == null || replicas >= 0 && replicas <= 100, "--replicas must be in 0..100");
-        Usage.require(spec, standaloneServers == null || standaloneServers >= 1 && standaloneServers <= 4, "--standalone-servers must be in 1..4");
+        Usage.require(spec, standaloneServers == null || standaloneServers >= 1 && standaloneServers <= 4,
+                "--standalone-servers must be in 1..4");
         directives.forEach(this::requireUsable);
         ClusterCopy copy = new ClusterCopy(data.path().resolve("copy"));
         if (source != null) {
@@ -133,7 +136,8 @@ final class UpCommand implements Callable<Integer> {
         if (promise && !hasDirective("appendonly") && cluster.isNew()) {
             directives.add("appendonly yes");
         }
-        cluster.configure(access, node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)))
+        cluster.configure(access,
+                node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)))
                 .flatMap(List::stream).toList());
         WayIn wayIn = new WayIn();
         if (rescue) {
@@ -322,7 +326,8 @@ final class UpCommand implements Callable<Integer> {
 
     private void explain(Survey survey, Screen screen) {
         List<String> obstacles = Formation.obstacles(survey);
-        screen.say("The nodes run, but after " + timeoutSeconds + " s the cluster " + (obstacles.isEmpty() ? "was not ok. Now it is." : "is not ok:"));
+        screen.say("The nodes run, but after " + timeoutSeconds + " s the cluster "
+                + (obstacles.isEmpty() ? "was not ok. Now it is." : "is not ok:"));
         obstacles.forEach(obstacle -> screen.say("  " + obstacle));
     }
 

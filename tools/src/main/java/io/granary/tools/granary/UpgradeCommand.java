@@ -28,9 +28,9 @@ import picocli.CommandLine.Parameters;
 @Command(name = "upgrade",
         description = {
             "Restarts all nodes of a cluster with a new version, one after the other, while clients are served.",
-            "Install the new version on all machines first. In each shard the replicas restart first. Then a replica takes over, and the former "
-                    + "primary restarts. The command checks the cluster before each step. It stops at the first problem, and says what to do and "
-                    + "how to continue."})
+            "Install the new version on all machines first. In each shard the replicas restart first. Then a replica takes over, and "
+                    + "the former primary restarts. The command checks the cluster before each step. It stops at the first problem, and "
+                    + "says what to do and how to continue."})
 final class UpgradeCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
@@ -45,8 +45,8 @@ final class UpgradeCommand implements Callable<Integer> {
                 description = "the shell command that restarts a node. {node} stands for its HOST:PORT, {host} and {port} for the parts")
         private @Nullable String command;
         @Option(names = "--unit", paramLabel = "UNIT",
-                description = "the systemd unit of the nodes, as a short form of --run 'ssh {host} sudo systemctl restart UNIT'. The unit of the "
-                        + "Debian package is granary. The name may contain {port}")
+                description = "the systemd unit of the nodes, as a short form of --run 'ssh {host} sudo systemctl restart UNIT'. The "
+                        + "unit of the Debian package is granary. The name may contain {port}")
         private @Nullable String unit;
 
         RestartCommand restart() {
@@ -100,7 +100,8 @@ final class UpgradeCommand implements Callable<Integer> {
         Set<String> lines = new HashSet<>();
         for (NodeReport each : survey.reports()) {
             String line = command.lineFor(each.address());
-            Usage.require(options.spec(), lines.add(line), "several nodes have the same command, so it must contain {node} or {port}: " + line);
+            Usage.require(options.spec(), lines.add(line),
+                    "several nodes have the same command, so it must contain {node} or {port}: " + line);
         }
     }
 

@@ -17,6 +17,7 @@ final class Usage {
 
     /** Requires the number of a standalone server, or 0 for none. */
     static void requireStandaloneServer(CommandSpec spec, int server) {
-        require(spec, server >= 0 && server <= StandaloneDatabases.SERVERS, "--standalone-server must be in 1.." + StandaloneDatabases.SERVERS);
+        require(spec, server >= 0 && server <= StandaloneDatabases.SERVERS,
+                "--standalone-server must be in 1.." + StandaloneDatabases.SERVERS);
     }
 }

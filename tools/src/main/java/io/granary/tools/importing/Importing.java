@@ -74,7 +74,8 @@ public final class Importing implements AutoCloseable {
     public static final int TO_CLUSTER = Target.CLUSTER;
 
     /** @param access the user, password and TLS settings for the nodes of the cluster */
-    public Importing(Address server, Access sourceAccess, Survey survey, Access access, Style style, MemoryCheck memory) throws IOException {
+    public Importing(Address server, Access sourceAccess, Survey survey, Access access, Style style, MemoryCheck memory)
+            throws IOException {
         this.memory = memory;
         this.access = access;
         this.style = style;
@@ -201,7 +202,9 @@ public final class Importing implements AutoCloseable {
         }
     }
 
-    /** How many of the first keys their owner can take. The server deletes a key that has arrived, so an evicted key would exist nowhere. */
+    /**
+     * How many of the first keys their owner can take. The server deletes a key that has arrived, so an evicted key would exist nowhere.
+     */
     private int fitting(List<byte[]> keys, int database) throws IOException {
         Target.Place place = target.place(keys.getFirst(), database);
         return memory.appliesTo(place.node())

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Copies the definitions of search indexes with their synonyms and aliases, and dictionaries. The target makes each index from its own keys. Redis does
- * not list aliases and dictionaries, so the user names them; Granary has the lists in reserved keys.
+ * Copies the definitions of search indexes with their synonyms and aliases, and dictionaries. The target makes each index from its own
+ * keys. Redis does not list aliases and dictionaries, so the user names them; Granary has the lists in reserved keys.
  */
 final class IndexCopy {
 

@@ -39,7 +39,8 @@ final class Backlogs {
     }
 
     /** A primary that does not answer is a failure and no gap, because a later attempt may get its log. */
-    static List<SavedLog> save(List<NodeReport> primaries, List<Cut> cuts, Path folder, Access access, Consumer<Gap> gaps) throws IOException {
+    static List<SavedLog> save(List<NodeReport> primaries, List<Cut> cuts, Path folder, Access access, Consumer<Gap> gaps)
+            throws IOException {
         Backlogs backlogs = new Backlogs(folder, cuts, access, gaps);
         for (NodeReport primary : primaries) {
             try {
@@ -66,7 +67,8 @@ final class Backlogs {
                 .thenComparingInt(each -> each.slots().and(primary.slots()).size())).orElse(null);
         SlotSet slots = cut == null ? SlotSet.EMPTY : cut.slots().and(primary.slots());
         if (!slots.equals(primary.slots())) {
-            gaps.accept(Gap.unlisted(primary.slots().minus(slots), "the other site has no position for them in the log of " + primary.address()
+            gaps.accept(Gap.unlisted(primary.slots().minus(slots),
+                    "the other site has no position for them in the log of " + primary.address()
                     + ", as after a slot move, an incomplete copy or an interrupted switch"));
         }
         if (cut == null) {
@@ -81,7 +83,8 @@ final class Backlogs {
         }
         if (!download(primary, info, new Cut(cut.id(), from, cut.database(), slots))) {
             gaps.accept(Gap.unlisted(slots, primary.address() + " no longer has the log since the take-over: "
-                    + (cut.id().equals(info.text("master_replid")) ? "repl-backlog-size is too small" : "a restart or a failover has lost it")));
+                    + (cut.id().equals(info.text("master_replid"))
+                            ? "repl-backlog-size is too small" : "a restart or a failover has lost it")));
         }
     }
 

@@ -71,7 +71,8 @@ final class KeySet implements AutoCloseable {
     /** The cell with a key, or the free one for it. */
     private long cell(int database, MemorySegment name) {
         long cell = Crc64.update(database, name, 0, name.byteSize()) & (cells - 1);
-        for (long entry = entryIn(cell); entry != FREE && (database(entry) != database || name(entry).mismatch(name) >= 0); entry = entryIn(cell)) {
+        for (long entry = entryIn(cell); entry != FREE && (database(entry) != database || name(entry).mismatch(name) >= 0);
+                entry = entryIn(cell)) {
             cell = (cell + 1) & (cells - 1);
         }
         return cell;

@@ -16,8 +16,8 @@ import java.util.Map;
 record SavedLog(String file, long bytes, String primary, String id, int database, SlotSet slots) {
 
     static SavedLog of(JsonNode facts) {
-        return new SavedLog(facts.path("file").asText(), facts.path("bytes").asLong(), facts.path("primary").asText(), facts.path("id").asText(),
-                facts.path("database").asInt(), SlotSet.parse(facts.path("slots").asText()));
+        return new SavedLog(facts.path("file").asText(), facts.path("bytes").asLong(), facts.path("primary").asText(),
+                facts.path("id").asText(), facts.path("database").asInt(), SlotSet.parse(facts.path("slots").asText()));
     }
 
     Map<String, Object> facts() {

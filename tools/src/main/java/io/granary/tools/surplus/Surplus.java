@@ -187,7 +187,8 @@ public final class Surplus {
             for (SavedLog log : logs) {
                 ChangedKeys.find(logs(), log, keys, gaps::add);
                 if (!histories.contains(log.id())) {
-                    gaps.add(Gap.lost(log.slots(), "the shard of " + log.primary() + " has restarted or failed over before the backup, so the "
+                    gaps.add(Gap.lost(log.slots(),
+                            "the shard of " + log.primary() + " has restarted or failed over before the backup, so the "
                             + "saved values may be older than its log"));
                 }
             }

@@ -29,7 +29,8 @@ final class Restart {
                     + "\nCorrect the command or what it reports, and check that " + before.address() + " runs");
         }
         after = survey.reports().stream().filter(node -> node.id().equals(before.id())).findFirst()
-                .orElseGet(() -> survey.reports().stream().filter(node -> node.address().equals(before.address())).findFirst().orElse(before));
+                .orElseGet(() -> survey.reports().stream().filter(node -> node.address().equals(before.address())).findFirst()
+                        .orElse(before));
         problem = RollingUpgrade.problem(survey);
     }
 
@@ -57,12 +58,13 @@ final class Restart {
     /** Why the restart is not complete, and the next step. */
     String reason() {
         if (after.reachable() && !isNewProcess()) {
-            return before.address() + " has not restarted: its process is the same as before. The command has to stop the node and start the new "
-                    + "version: " + line;
+            return before.address() + " has not restarted: its process is the same as before. The command has to stop the node and "
+                    + "start the new version: " + line;
         }
         if (problem.isPresent()) {
             return problem.get();
         }
-        return before.address() + " runs again, but the command has not ended. The command has to start the node in the background: " + line;
+        return before.address() + " runs again, but the command has not ended. The command has to start the node in the background: "
+                + line;
     }
 }

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  * The shell command with which an operator restarts a node. It contains {@code {node}}, {@code {host}} or {@code {port}}, which stand for
  * the address of the node.
  *
- * <p>Nodes announce their addresses themselves. So an address is only used if it consists of characters without a meaning in any shell. Then
- * it is the same text within quotes and without, and also in a command that {@code ssh} hands to the shell of another machine.
+ * <p>Nodes announce their addresses themselves. So an address is only used if it consists of characters without a meaning in any shell.
+ * Then it is the same text within quotes and without, and also in a command that {@code ssh} hands to the shell of another machine.
  */
 public record RestartCommand(String template) {
 
@@ -34,8 +34,8 @@ public record RestartCommand(String template) {
     /** The command for one node. Fails if a shell could misread the address. */
     public String lineFor(Address node) throws IOException {
         if (node.port() == 0 || !PLAIN.matcher(node.host()).matches()) {
-            throw new IOException("the address '" + node + "' cannot be a word of a shell command; set cluster-announce-ip of this node to its "
-                    + "IP address");
+            throw new IOException("the address '" + node
+                    + "' cannot be a word of a shell command; set cluster-announce-ip of this node to its IP address");
         }
         // an IPv6 address without brackets, as in CLUSTER NODES, because brackets are a pattern for file names
         return PLACE.matcher(template).replaceAll(place -> Matcher.quoteReplacement(switch (place.group(1)) {

@@ -58,8 +58,9 @@ final class RestartRules {
     private static void requireSpare(Survey survey, NodeReport primary, Links links) throws IOException {
         List<NodeReport> replicas = survey.replicasOf(primary).stream().filter(NodeReport::inStep).toList();
         if (replicas.isEmpty()) {
-            throw new ClusterUnhealthy("no replica can take over from " + primary.address() + ", so its clients would wait while it restarts. "
-                    + "Add a replica: granary add-node NEW " + primary.address() + " --replica --primary-id " + primary.id());
+            throw new ClusterUnhealthy("no replica can take over from " + primary.address()
+                    + ", so its clients would wait while it restarts. Add a replica: granary add-node NEW " + primary.address()
+                    + " --replica --primary-id " + primary.id());
         }
         if (replicas.stream().allMatch(replica -> replica.priority() == ReplicaPriority.NEVER)) {
             throw new ClusterUnhealthy("no replica may take over from " + primary.address() + ", because each has replica-priority 0. "

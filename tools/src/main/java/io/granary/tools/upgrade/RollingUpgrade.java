@@ -28,11 +28,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Restarts all nodes of a cluster, shard by shard: first the replicas of a shard, then a replica takes over, and the former primary restarts
- * as a replica. So no node restarts while it serves slots.
+ * Restarts all nodes of a cluster, shard by shard: first the replicas of a shard, then a replica takes over, and the former primary
+ * restarts as a replica. So no node restarts while it serves slots.
  *
- * <p>No plan is kept. Before each step, the cluster is surveyed, and the next node follows from the survey. So an upgrade continues where it
- * was interrupted, also after a failover in between. A node is done if its process has started after the upgrade began.
+ * <p>No plan is kept. Before each step, the cluster is surveyed, and the next node follows from the survey. So an upgrade continues where
+ * it was interrupted, also after a failover in between. A node is done if its process has started after the upgrade began.
  */
 public final class RollingUpgrade {
 

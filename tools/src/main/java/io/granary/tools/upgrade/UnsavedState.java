@@ -54,7 +54,8 @@ record UnsavedState(String settings, String users) {
         boolean users = (hasRun(calls, "acl|setuser") || hasRun(calls, "acl|deluser"))
                 && !hasRun(calls, hasAclFile ? "acl|save" : "config|rewrite")
                 && !RestartRules.setting(node, "cluster-shared", links).contains("users");
-        return new UnsavedState(settings ? "the changes by CONFIG SET (granary backup makes one, too)" : "", users ? "the changes of users" : "");
+        return new UnsavedState(settings ? "the changes by CONFIG SET (granary backup makes one, too)" : "", users
+                ? "the changes of users" : "");
     }
 
     private static boolean hasRun(InfoText calls, String command) {

@@ -27,8 +27,8 @@ final class MisplacedKeysTest {
     private static final Access ACCESS = Access.within(30_000);
 
     /**
-     * The keys of a snapshot in their order: a string is NAME=VALUE, and a sorted set NAME:MEMBER. The slots ascend from {06S} over b, {store}
-     * and x to {6ZJ}.
+     * The keys of a snapshot in their order: a string is NAME=VALUE, and a sorted set NAME:MEMBER. The slots ascend from {06S} over b,
+     * {store} and x to {6ZJ}.
      */
     private static final List<String> SNAPSHOTS = List.of(
             "{store}g:a x:misplaced x=real",

@@ -33,7 +33,8 @@ class FormationTest {
     void nodesThatDoNotKnowEachOtherYetAreOneObstacle() {
         Reports reports = new Reports();
         reports.primary(1, "a", 1, "0-8191").primary(2, "b", 2, "8192-16383").survey();
-        reports.add(Reports.id(3) + " c:7003@17003 myself,master - 0 0 0 connected").add(Reports.id(4) + " d:7004@17004 myself,master - 0 0 0 connected");
+        reports.add(Reports.id(3) + " c:7003@17003 myself,master - 0 0 0 connected")
+                .add(Reports.id(4) + " d:7004@17004 myself,master - 0 0 0 connected");
 
         assertThat(Formation.obstacles(reports.asAdded())).containsExactly("the nodes do not agree about the cluster yet");
     }

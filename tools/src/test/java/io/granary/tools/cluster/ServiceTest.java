@@ -71,7 +71,8 @@ class ServiceTest {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         for (int index : indexes) {
             NodeReport node = nodes.get(index);
-            nodes.set(index, NodeReport.silent(node.self(), new Reports().down(index + 1, node.address().host()).asAdded().reports().getFirst()));
+            nodes.set(index, NodeReport.silent(node.self(),
+                    new Reports().down(index + 1, node.address().host()).asAdded().reports().getFirst()));
         }
         return new Survey(nodes);
     }
@@ -94,7 +95,8 @@ class ServiceTest {
     @Test
     void aCodeOfALaterReleaseIsShownWithTheWordsOfTheNode() {
         Survey survey = reporting(twoShards(), 1,
-                new NodeProblem("new-code", Effect.AT_RISK, 5, SlotSet.EMPTY, List.of(), "has a new problem", "Do something new", Map.of()));
+                new NodeProblem("new-code", Effect.AT_RISK, 5, SlotSet.EMPTY, List.of(), "has a new problem",
+                        "Do something new", Map.of()));
 
         assertFirstLine(survey, "b:7002 has a new problem. Do something new");
         assertThat(findings(survey)).singleElement().returns("new-code", Finding::code).returns(Kind.NODE_PROBLEM, Finding::kind)
@@ -110,7 +112,8 @@ class ServiceTest {
     void nodesThatSayTheSameShareAFinding() {
         NodeProblem login = risk(ProblemCode.CERTIFICATE_REFUSED, "has a bad certificate");
         assertThat(findings(reporting(reporting(twoShards(), 0, login), 3, login))).singleElement()
-                .returns("a:7001 has a bad certificate (the same on a:7004)", Finding::text).returns(List.of("a:7001", "a:7004"), Finding::nodes);
+                .returns("a:7001 has a bad certificate (the same on a:7004)", Finding::text)
+                .returns(List.of("a:7001", "a:7004"), Finding::nodes);
     }
 
     @Test
@@ -195,25 +198,29 @@ class ServiceTest {
     /** The operator has named a node that holds all commands, so the tool knows no other node. */
     @Test
     void aBusyNodeAloneSaysNothingAboutTheSlots() {
-        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
+        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands")
+                .fact("all-commands", 1));
         NodeProblem link = risk(ProblemCode.REPLICA_LINK, "has no link");
         Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), PAUSED, null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
 
-        assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
+        assertThat(survey.service().text())
+                .isEqualTo("a:7004 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
         assertThat(findings(survey)).extracting(Finding::code).containsExactly("paused", "replica-link");
     }
 
     /** {@code fix} gives no primary up while a node that may have its keys does not tell its state. */
     @Test
     void aPauseOfAllCommandsComesBeforeALostShard() {
-        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
+        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands")
+                .fact("all-commands", 1));
         List<NodeReport> nodes = new ArrayList<>(without(twoShards(), 1, 3).reports());
         nodes.set(2, new NodeReport(nodes.get(2).address(), PAUSED, nodes.get(2).self(), List.of(), InfoText.parse(""),
                 InfoText.parse(""), -1, List.of(pause)));
 
         assertThat(new Survey(nodes).service().text()).isEqualTo(
-                "No client is served for 8,192 slots. Also, b:7003 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
+                "No client is served for 8,192 slots. Also, b:7003 delays all commands. Wait for the end of the pause; only a restart ends "
+                        + "it sooner");
     }
 
     // ---- Redis, Valkey and earlier releases ----
@@ -221,8 +228,9 @@ class ServiceTest {
     @Test
     void keysOfAFullNodeMoveToOneWithRoom() {
         assertRefusal(twoPrimaries(memory(10, "noeviction"), memory(100_000_001, "noeviction")),
-                " for 8,192 slots: b:7002 refuses writes, because its memory is full (95.37M). Run granary rebalance a:7001 --by memory; if this does not help, "
-                        + "raise the limit. If the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 144mb");
+                " for 8,192 slots: b:7002 refuses writes, because its memory is full (95.37M). Run granary rebalance a:7001 --by memory; "
+                        + "if this does not help, raise the limit. If the machine has free memory, run granary call a:7001 CONFIG SET "
+                        + "maxmemory 144mb");
     }
 
     @Test
@@ -287,7 +295,8 @@ class ServiceTest {
 
     @Test
     void aCacheIsAlwaysFull() {
-        assertFirstLine(twoPrimaries(memory(100_000_001, "allkeys-lru"), memory(100_000_001, "volatile-lru") + "\ndb0:keys=9,expires=7,avg_ttl=0"), "");
+        assertFirstLine(twoPrimaries(memory(100_000_001, "allkeys-lru"),
+                memory(100_000_001, "volatile-lru") + "\ndb0:keys=9,expires=7,avg_ttl=0"), "");
     }
 
     @Test
@@ -298,11 +307,13 @@ class ServiceTest {
 
     @Test
     void aNodeThatCannotSaveSaysWhy() {
-        assertFirstLine(twoPrimaries("rdb_last_bgsave_status:ok", "rdb_last_bgsave_status:err\nrdb_last_bgsave_error:No space left on device"),
+        assertFirstLine(twoPrimaries("rdb_last_bgsave_status:ok",
+                "rdb_last_bgsave_status:err\nrdb_last_bgsave_error:No space left on device"),
                 "b:7002 may refuse writes, because it could not save its data (No space left on device). Make room on its disk, and run "
                         + "granary call a:7001 BGSAVE --only-node b:7002");
         assertRefusal(twoPrimaries("", "aof_last_write_status:err"),
-                " for 8,192 slots: b:7002 refuses writes, because it cannot write its append-only file. Make room on its disk; then it continues by itself");
+                " for 8,192 slots: b:7002 refuses writes, because it cannot write its append-only file. Make room on its disk; then it "
+                        + "continues by itself");
     }
 
     @Test
@@ -326,8 +337,8 @@ class ServiceTest {
     @Test
     void aReplicaThatIsTooSlowGetsALargerLimit() {
         String slow = "slow_slave0:ip=b,port=7002,waiting_bytes=300000000\nslow_slave1:ip=c,port=<unknown-replica-port>,waiting_bytes=5";
-        String task = "a:7001 sends all data to b:7002 again and again, because clients write faster than it receives. Run granary call a:7001 CONFIG SET "
-                + "client-output-buffer-limit 'replica 573mb 573mb 60' repl-backlog-size 573mb";
+        String task = "a:7001 sends all data to b:7002 again and again, because clients write faster than it receives. Run granary call "
+                + "a:7001 CONFIG SET client-output-buffer-limit 'replica 573mb 573mb 60' repl-backlog-size 573mb";
         Survey between = primaryAndReplica(slow, "master_link_status:up");
         assertFirstLine(between, task);
         assertThat(findings(between)).extracting(Finding::kind).containsExactly(Kind.REPLICA_SLOW);
@@ -352,7 +363,8 @@ class ServiceTest {
         assertFirstLine(survey, "a:7001 has a CA certificate that has expired (the same on b:7002). Replace its files, and run "
                 + "granary call a:7001 CONFIG SET tls-auto-reload-interval 60");
         assertThat(findings(survey)).noneMatch(Finding::isProblem).extracting(Finding::text).containsExactly(
-                "a:7001 has a CA certificate that has expired (the same on b:7002)", "a:7001 has a server certificate that expires in 3 days");
+                "a:7001 has a CA certificate that has expired (the same on b:7002)",
+                "a:7001 has a server certificate that expires in 3 days");
     }
 
     @Test

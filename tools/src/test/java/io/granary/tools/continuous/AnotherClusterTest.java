@@ -80,7 +80,8 @@ class AnotherClusterTest {
         String expected = tell(member, "CLUSTER", "MYID");
         try (Receiver receiver = new Receiver(expected, Address.parse(owner.address()), Access.within(TIMEOUT_MS), null, 0, () -> folder)) {
             await().until(() -> receiver.hasEnded() || receiver.follows());
-            assertThat(receiver.failure()).hasMessage("at this address is node " + tell(owner, "CLUSTER", "MYID") + ", and not node " + expected);
+            assertThat(receiver.failure())
+                    .hasMessage("at this address is node " + tell(owner, "CLUSTER", "MYID") + ", and not node " + expected);
         }
         assertThat(folder).doesNotExist();
     }

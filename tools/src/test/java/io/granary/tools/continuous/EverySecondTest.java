@@ -31,7 +31,8 @@ class EverySecondTest {
     @Simulated
     void hasTheConfirmedWritesOfItsTime(@TempDir Path folder) throws IOException {
         ContinuousBackups backup = new ContinuousBackups(folder, List.of());
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(PRIMARIES, 1, StoryPromise.directives("--cluster-write-quorum", "majority"));
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(PRIMARIES, 1,
+                StoryPromise.directives("--cluster-write-quorum", "majority"));
                 ClusterClient client = new ClusterClient(cluster.nodes().stream().map(EmbeddedNode::port).toList(), new HashSet<>(),
                         REPLY_MS_MAX, () -> false)) {
             backup.begin(client);

@@ -56,7 +56,8 @@ class JournalTest {
         write(10, 100);
         Path file = folder.resolve("1970-01-01.jsonl");
         Files.write(file, new byte[] {'{', '"', 'a', 't', '"', ':', '1', '1', ',', (byte) 0xFF, 0, '\n'}, StandardOpenOption.APPEND);
-        Files.writeString(file, "{\"at\":12,\"lateMs\":0,\"shares\":[{\"log\":\"id\",\"offset\":1,\"slots\":\"99999\"}]}", StandardOpenOption.APPEND);
+        Files.writeString(file, "{\"at\":12,\"lateMs\":0,\"shares\":[{\"log\":\"id\",\"offset\":1,\"slots\":\"99999\"}]}",
+                StandardOpenOption.APPEND);
         write(13, 130);
         assertThat(around(11)).containsExactly(100L, 130L);
     }

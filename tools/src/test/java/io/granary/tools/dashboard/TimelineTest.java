@@ -113,7 +113,8 @@ class TimelineTest {
 
     @Test
     void fullSyncsAreCountedWithoutAGuessAboutTheReplicas() {
-        assertThat(events(picture(new Node(A, "", "0-16383", "sync_full:0", null)), picture(new Node(A, "", "0-16383", "sync_full:2", null))))
+        assertThat(events(picture(new Node(A, "", "0-16383", "sync_full:0", null)),
+                picture(new Node(A, "", "0-16383", "sync_full:2", null))))
                 .containsExactly("127.0.0.1:7000 has sent all its data to a replica 2 times (full sync)");
     }
 

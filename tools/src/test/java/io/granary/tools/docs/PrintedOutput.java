@@ -16,8 +16,8 @@ final class PrintedOutput {
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     /**
-     * A question may be asked again until the answer is the one that the page shows; anything else is done once. All nodes know a new user a
-     * moment later.
+     * A question may be asked again until the answer is the one that the page shows; anything else is done once. All nodes know a new user
+     * a moment later.
      */
     private static final Pattern QUESTION = Pattern.compile(
             "curl .*|granary (check|info|status)\\b.*|granary following (?!.*--(stop|open|copy-again)).*"

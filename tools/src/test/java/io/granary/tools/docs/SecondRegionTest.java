@@ -22,8 +22,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays {@code second-region.md} with real nodes, TLS and passwords, over the line of {@link Regions}. Europe has two primaries, America has
- * one. The reader of the page works in America, and in Europe after its return.
+ * Plays {@code second-region.md} with real nodes, TLS and passwords, over the line of {@link Regions}. Europe has two primaries, America
+ * has one. The reader of the page works in America, and in Europe after its return.
  */
 @Tag("system")
 @EnabledOnOs(OS.LINUX)
@@ -88,7 +88,8 @@ final class SecondRegionTest {
 
     private void startBothSites() throws IOException, InterruptedException {
         shell.write("node.conf", CONFIGURATION);
-        run(Region.US, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=node -keyout node.key -out node.crt"
+        run(Region.US, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=node -keyout node.key "
+                + "-out node.crt"
                 + " -addext subjectAltName=IP:" + Region.EU.address + ",IP:" + Region.US.address + " && cp node.crt ca.crt");
         run(Region.US, "export REDISCLI_AUTH=correct-horse");
         start(Region.EU, EUROPE);
@@ -103,7 +104,8 @@ final class SecondRegionTest {
 
     private void start(Region region, List<Integer> ports) throws IOException, InterruptedException {
         for (int port : ports) {
-            run(region, "mkdir -p %1$s-%2$d && granary-server node.conf --dir %1$s-%2$d --tls-port %2$d --bind %3$s --cluster-announce-ip %3$s"
+            run(region,
+                    "mkdir -p %1$s-%2$d && granary-server node.conf --dir %1$s-%2$d --tls-port %2$d --bind %3$s --cluster-announce-ip %3$s"
                     .formatted(region, port, region.address));
         }
     }
@@ -138,7 +140,8 @@ final class SecondRegionTest {
             }
             case "europe-fails-with-an-unsent-write" -> {
                 long nowMs = System.currentTimeMillis();
-                awaitReply(Region.US, 7001, "INFO following", reply -> InfoText.parse(reply).number("following_complete_up_to_ms") >= nowMs);
+                awaitReply(Region.US, 7001, "INFO following",
+                        reply -> InfoText.parse(reply).number("following_complete_up_to_ms") >= nowMs);
                 regions.cut();
                 assertThat(run(Region.EU, cli(Region.EU, 7001, "SET order:2 unsent"))).isEqualTo("OK");
                 for (int port : EUROPE) {

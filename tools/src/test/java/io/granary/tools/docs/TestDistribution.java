@@ -32,8 +32,8 @@ public final class TestDistribution {
     }
 
     /**
-     * Lays out a checkout whose distribution is the built one if the system property {@code granary.dist} names one, or else as {@link #in}.
-     * Returns its bin folder.
+     * Lays out a checkout whose distribution is the built one if the system property {@code granary.dist} names one, or else as
+     * {@link #in}. Returns its bin folder.
      */
     public static Path checkoutOr(Path folder, Path repository) throws IOException {
         String built = System.getProperty("granary.dist");

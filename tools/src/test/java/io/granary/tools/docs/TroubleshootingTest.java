@@ -14,7 +14,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each error of a client and each problem of a node has an entry in {@code troubleshooting.md}: a row of a table that begins with its code. */
+/**
+ * Each error of a client and each problem of a node has an entry in {@code troubleshooting.md}: a row of a table that begins with its code.
+ */
 class TroubleshootingTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
@@ -23,7 +25,10 @@ class TroubleshootingTest {
     /** The first word of a text with which the sources make an error. */
     private static final Pattern ERROR = Pattern.compile(
             "(?:(?:CommandException|TransferException|Down|[rR]eply(?:\\(\\))?\\.error)\\(\\s*\"|\"-|return \")([A-Z]{3,}) (?![A-Z]{3})");
-    /** As in Redis, the errors of searches and Top-K have no code. The errors of a following's steps and of a slot move go only to other nodes. */
+    /**
+     * As in Redis, the errors of searches and Top-K have no code. The errors of a following's steps and of a slot move go only to other
+     * nodes.
+     */
     private static final Pattern WITHOUT_ENTRIES = Pattern.compile("modules/(search|topk)/|following/StepRefusal|slotmigration/Import");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
@@ -32,13 +37,15 @@ class TroubleshootingTest {
         Set<String> errors = new TreeSet<>();
         for (String module : MODULES_THAT_REPLY) {
             try (Stream<Path> files = Files.walk(REPOSITORY.resolve(module).resolve("src/main/java"))) {
-                for (Path file : files.filter(Files::isRegularFile).filter(each -> !WITHOUT_ENTRIES.matcher(each.toString()).find()).toList()) {
+                for (Path file : files.filter(Files::isRegularFile)
+                        .filter(each -> !WITHOUT_ENTRIES.matcher(each.toString()).find()).toList()) {
                     ERROR.matcher(Files.readString(file)).results().forEach(found -> errors.add(found.group(1)));
                 }
             }
         }
 
-        assertThat(errors).as("the search finds each way to make an error").contains("ASK", "CLUSTERDOWN", "DENIED", "IOERR", "NOREPLICAS", "UNCONFIRMED");
+        assertThat(errors).as("the search finds each way to make an error")
+                .contains("ASK", "CLUSTERDOWN", "DENIED", "IOERR", "NOREPLICAS", "UNCONFIRMED");
         errors.removeAll(entries("error"));
         assertThat(errors).as("errors without an entry").isEmpty();
     }

@@ -50,7 +50,8 @@ final class Applications implements AutoCloseable {
         assertThat(run.out()).contains("has taken over");
         awaitMoved();
         double busyMs = writers.stream().mapToDouble(NumberedWriter::longestWriteMs).max().orElse(0);
-        System.out.printf("writers waited %.0f ms, for another write at most %.0f ms; %s%n", waitedMs(), busyMs, run.out().lines().findFirst().orElse(""));
+        System.out.printf("writers waited %.0f ms, for another write at most %.0f ms; %s%n", waitedMs(), busyMs,
+                run.out().lines().findFirst().orElse(""));
         assertThat(waitedMs()).isLessThan(waitMsMax + WRITES_OF_A_MOVE * busyMs);
     }
 

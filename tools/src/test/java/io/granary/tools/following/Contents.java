@@ -84,7 +84,9 @@ final class Contents implements AutoCloseable {
     /** A key of one side that the other side does not have in the same way. */
     record Difference(int database, String key, String here, String there) {}
 
-    /** Keys that differ between the two, some of them if there are many. A key that has expired meanwhile is equal to one that is missing. */
+    /**
+     * Keys that differ between the two, some of them if there are many. A key that has expired meanwhile is equal to one that is missing.
+     */
     static List<Difference> between(Contents one, Contents other) throws IOException {
         List<Difference> differences = new ArrayList<>(one.missingIn(other));
         differences.addAll(other.missingIn(one));
@@ -139,7 +141,8 @@ final class Contents implements AutoCloseable {
     }
 
     private Map<Frame, Facts> facts(int database, List<Frame> keys) throws IOException {
-        Map<Connection, List<Frame>> shares = keys.stream().distinct().collect(Collectors.groupingBy(this::owner, HashMap::new, Collectors.toList()));
+        Map<Connection, List<Frame>> shares = keys.stream().distinct()
+                .collect(Collectors.groupingBy(this::owner, HashMap::new, Collectors.toList()));
         Map<Frame, Facts> facts = new LinkedHashMap<>();
         for (Map.Entry<Connection, List<Frame>> share : shares.entrySet()) {
             List<Object[]> questions = new ArrayList<>();
@@ -172,7 +175,8 @@ final class Contents implements AutoCloseable {
 
     /** The elements of a list, or null if there is none. */
     @Nullable List<String> list(int database, String key) throws IOException {
-        Frame reply = Databases.callAllIn(database, owner(Bulk.of(key))::callAll, List.<Object[]>of(new Object[] {"LRANGE", key, 0, -1})).getFirst();
+        Frame reply = Databases.callAllIn(database, owner(Bulk.of(key))::callAll,
+                List.<Object[]>of(new Object[] {"LRANGE", key, 0, -1})).getFirst();
         return reply instanceof Frame.Array(List<Frame> items) ? items.stream().map(Frame::text).toList() : null;
     }
 

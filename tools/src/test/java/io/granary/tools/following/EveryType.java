@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Changes of all types, with which a client of one server works. Some of them have several keys, so they concern several slots of a cluster.
- * Their results depend on earlier changes: a change that is missing or done twice shows in later values, too.
+ * Changes of all types, with which a client of one server works. Some of them have several keys, so they concern several slots of a
+ * cluster. Their results depend on earlier changes: a change that is missing or done twice shows in later values, too.
  */
 final class EveryType {
 

@@ -16,7 +16,10 @@ class FollowThroughBreaksTest {
 
     private static final int WAIT_MS_MAX = 1000;
     private static final long PACE_NANOS = 10_000_000;
-    /** The snapshot of so many keys is longer than the part that arrives before the break. The part is longer than what the command asks for. */
+    /**
+     * The snapshot of so many keys is longer than the part that arrives before the break. The part is longer than what the command asks
+     * for.
+     */
     private static final int KEYS = 20_000;
     private static final int PART_BYTES = 300_000;
 

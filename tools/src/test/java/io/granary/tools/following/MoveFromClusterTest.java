@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Applications move from one cluster to another while they write. Meanwhile, slots of the old cluster move, and one of its primaries fails. */
+/**
+ * Applications move from one cluster to another while they write. Meanwhile, slots of the old cluster move, and one of its primaries fails.
+ */
 @Tag("system")
 class MoveFromClusterTest {
 

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application that writes numbers to a list, each once and in order, and changes keys of all types in between. When the old server refuses
- * writes, it goes on at the new place with another list. So a number that is missing or doubled in the two lists is a fault.
+ * An application that writes numbers to a list, each once and in order, and changes keys of all types in between. When the old server
+ * refuses writes, it goes on at the new place with another list. So a number that is missing or doubled in the two lists is a fault.
  */
 final class NumberedWriter implements AutoCloseable {
 

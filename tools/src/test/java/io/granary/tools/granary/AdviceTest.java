@@ -81,11 +81,12 @@ class AdviceTest extends EmbeddedStories {
     @Tag("system")
     void aNodeWhoseCertificateIsNotTrustedIsNotDown(@TempDir Path folder) {
         TestCertificates certificates = TestCertificates.in(folder);
-        cluster = EmbeddedCluster.start(1, Stream.concat(certificates.directives().stream(), Stream.of("--tls-cluster", "yes")).toArray(String[]::new));
+        cluster = EmbeddedCluster.start(1,
+                Stream.concat(certificates.directives().stream(), Stream.of("--tls-cluster", "yes")).toArray(String[]::new));
         String node = cluster.node(0).address();
 
-        assertThat(Run.of("status", node, "--tls").out()).startsWith(node + " refuses this tool: the TLS handshake fails").contains("--cacert")
-                .doesNotContain("down");
+        assertThat(Run.of("status", node, "--tls").out()).startsWith(node + " refuses this tool: the TLS handshake fails")
+                .contains("--cacert").doesNotContain("down");
         Run.expecting(0, Stream.concat(Stream.of("status", node), certificates.cliArguments().stream()).toArray(String[]::new));
     }
 

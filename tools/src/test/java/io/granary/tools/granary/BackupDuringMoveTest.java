@@ -64,7 +64,8 @@ class BackupDuringMoveTest extends EmbeddedStories {
         tell(0, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 8000, "NODE", id(1));
 
         StringWriter out = new StringWriter();
-        CompletableFuture<Run> backup = CompletableFuture.supplyAsync(() -> Run.printingTo(out, "backup", any.toString(), folder.toString()));
+        CompletableFuture<Run> backup =
+                CompletableFuture.supplyAsync(() -> Run.printingTo(out, "backup", any.toString(), folder.toString()));
         await().atMost(Duration.ofMinutes(1)).until(() -> backup.isDone() || out.toString().contains("is still running"));
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", 0);
 

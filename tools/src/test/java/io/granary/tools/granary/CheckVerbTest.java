@@ -100,7 +100,8 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(facts.get("problems").get(0).get("nodes").get(0).asText()).isEqualTo(down);
         assertThat(Run.expecting(3, "check", any).out()).contains("2 primaries, 0 replicas, 1 node down, ");
         for (String verb : List.of("status", "check")) {
-            assertThat(Run.expecting(3, verb, any).out()).matches("No client is served( for 5,462 slots)?; start " + down + "; if it is lost for good, run (?s).*");
+            assertThat(Run.expecting(3, verb, any).out())
+                    .matches("No client is served( for 5,462 slots)?; start " + down + "; if it is lost for good, run (?s).*");
         }
         assertThat(Run.expecting(3, "fix", any, "--yes").err()).contains("Start " + down + "; if it is lost for good, run granary fix ");
         assertThat(Run.expecting(3, "info", any).err()).contains(down + " does not answer");
@@ -129,7 +130,8 @@ class CheckVerbTest extends EmbeddedStories {
         tell(2, "ACL", "SETUSER", "default", "-problems");
         tell(2, "CLIENT", "PAUSE", 60_000, "ALL");
 
-        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("nodes"), "state")).containsExactlyInAnyOrder("ok", "ok", "busy");
+        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("nodes"), "state"))
+                .containsExactlyInAnyOrder("ok", "ok", "busy");
     }
 
     @Simulated
@@ -163,8 +165,10 @@ class CheckVerbTest extends EmbeddedStories {
         JsonNode plan = Run.expecting(3, "fix", any, "--dry-run", "--json").json();
         assertThat(Run.fields(plan)).containsExactly("ok", "dryRun", "steps", "failures", "problems");
         assertThat(Run.texts(plan.get("steps"), "kind")).containsOnly("close");
-        assertThat(Run.expecting(3, "check", any).out()).containsOnlyOnce("1 slot (10) left open").containsOnlyOnce("1 slot (11) left open");
-        assertThat(Run.expecting(0, "status", any).out()).startsWith("All slots are served, but 1 slot (1").contains("\nproblem  1 slot (1");
+        assertThat(Run.expecting(3, "check", any).out()).containsOnlyOnce("1 slot (10) left open")
+                .containsOnlyOnce("1 slot (11) left open");
+        assertThat(Run.expecting(0, "status", any).out()).startsWith("All slots are served, but 1 slot (1")
+                .contains("\nproblem  1 slot (1");
 
         assertThat(Run.expecting(0, "fix", any, "--yes").out()).contains("The cluster is ok");
         Run.expecting(0, "check", any);

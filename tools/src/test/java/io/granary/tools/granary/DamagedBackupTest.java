@@ -67,7 +67,8 @@ class DamagedBackupTest {
         Run.expecting(0, "restore", any, folder.toString());
         Files.createFile(folder.resolve("restoring.json"));
 
-        assertThat(refusal()).contains("the cluster has 200 keys").contains("an interrupted restoration").contains("restoring.json is empty");
+        assertThat(refusal()).contains("the cluster has 200 keys").contains("an interrupted restoration")
+                .contains("restoring.json is empty");
     }
 
     @Test

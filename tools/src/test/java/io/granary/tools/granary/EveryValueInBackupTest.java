@@ -98,7 +98,8 @@ class EveryValueInBackupTest extends EmbeddedStories {
         assertThat(Run.expecting(0, "restore", cluster.node(0).address(), folder.toString()).err()).isEmpty();
         assertThat(content()).isEqualTo(expected).hasSizeGreaterThan(4 * SampleValues.requests().size());
         // the stream still knows the entries of its producer
-        int owner = cluster.node(0).view().owner(Slot.of("idempotent".getBytes(StandardCharsets.US_ASCII))).id().equals(cluster.node(0).id())
+        int owner = cluster.node(0).view().owner(Slot.of("idempotent".getBytes(StandardCharsets.US_ASCII))).id()
+                .equals(cluster.node(0).id())
                 ? 0 : 1;
         assertThat(tell(owner, ENTRY)).isEqualTo(entry);
         importMovesTheSameValues();

@@ -30,7 +30,10 @@ final class FakeServer implements AutoCloseable {
         Thread.ofVirtual().start(this::accept);
     }
 
-    /** A redis-server with the module for time series. It has the time series {@code cpu} and the string {@code a}, and sends them to replicas. */
+    /**
+     * A redis-server with the module for time series. It has the time series {@code cpu} and the string {@code a}, and sends them to
+     * replicas.
+     */
     static FakeServer withModule() throws IOException {
         return new FakeServer(FakeServer::answerWithModule);
     }
@@ -57,7 +60,8 @@ final class FakeServer implements AutoCloseable {
             case "info" -> bulk("redis_version:" + version + "\r\nrole:master\r\ncluster_enabled:0\r\n");
             case "info commandstats" -> bulk("cmdstat_evalsha:calls=3,usec=1\r\n");
             case "psync" -> "-ERR wrong number of arguments for 'psync' command\r\n";
-            case "config get lua-replicate-commands" -> setting.isEmpty() ? "*0\r\n" : "*2\r\n" + bulk("lua-replicate-commands") + bulk(setting);
+            case "config get lua-replicate-commands" -> setting.isEmpty()
+                    ? "*0\r\n" : "*2\r\n" + bulk("lua-replicate-commands") + bulk(setting);
             default -> UNKNOWN;
         });
     }
@@ -100,7 +104,8 @@ final class FakeServer implements AutoCloseable {
                     "redis_version:7.2.4\r\nrole:master\r\ncluster_enabled:0\r\ndb0:keys=2,expires=0,avg_ttl=0\r\n");
             case "ping" -> "+PONG\r\n";
             case "psync ? -1" -> "+FULLRESYNC " + "a".repeat(40) + " 0\r\n" + "$" + SNAPSHOT.length() + "\r\n" + SNAPSHOT;
-            case "info commandstats" -> bulk("cmdstat_ts.add:calls=5,usec=1\r\ncmdstat_ts.range:calls=2,usec=1\r\ncmdstat_get:calls=7,usec=1\r\n"
+            case "info commandstats" -> bulk(
+                    "cmdstat_ts.add:calls=5,usec=1\r\ncmdstat_ts.range:calls=2,usec=1\r\ncmdstat_get:calls=7,usec=1\r\n"
                     + "cmdstat_pong:calls=1,usec=1\r\n");
             case "psync" -> "-ERR wrong number of arguments for 'psync' command\r\n";
             case "module list" -> "*1\r\n*4\r\n" + bulk("name") + bulk("timeseries") + bulk("ver") + ":11202\r\n";
@@ -108,7 +113,8 @@ final class FakeServer implements AutoCloseable {
             case "type cpu" -> "+TSDB-TYPE\r\n";
             // the replication log follows the snapshot
             case "replconf ack 0" -> "";
-            case "command info pong ts.add ts.range" -> "*3\r\n" + facts("pong", "readonly") + facts("ts.add", "write") + facts("ts.range", "readonly");
+            case "command info pong ts.add ts.range" -> "*3\r\n" + facts("pong", "readonly") + facts("ts.add", "write")
+                    + facts("ts.range", "readonly");
             default -> UNKNOWN;
         };
     }

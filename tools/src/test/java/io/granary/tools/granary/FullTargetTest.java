@@ -40,7 +40,8 @@ class FullTargetTest extends EmbeddedStories {
     private Path folder;
 
     private String startCache(int primaries, String maxmemory) {
-        cluster = EmbeddedCluster.start(primaries, "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru", "--cluster-shared", "settings");
+        cluster = EmbeddedCluster.start(primaries, "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru",
+                "--cluster-shared", "settings");
         return cluster.node(0).address();
     }
 
@@ -110,7 +111,8 @@ class FullTargetTest extends EmbeddedStories {
         fill(cluster.node(0), "key:");
         Run.expecting(0, "backup", any, folder.toString());
 
-        assertThat(Run.expecting(1, "restore", any, folder.toString(), "--prefix", "old:").err()).contains("nothing was changed", "maxmemory");
+        assertThat(Run.expecting(1, "restore", any, folder.toString(), "--prefix", "old:").err())
+                .contains("nothing was changed", "maxmemory");
         assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
         Run.expecting(0, "restore", any, folder.toString(), "--replace");
         Run.expecting(0, "restore", any, folder.toString(), "--prefix", "some:", "--match", "key:1?");

@@ -184,7 +184,8 @@ class ImportVerbTest {
         assertThat(source.ask("INFO", "keyspace")).doesNotContain("db");
         String stays = "";
         for (int node = 0; node < 3; node++) {
-            stays += tell(cluster.node(node), "INFO", "standalone").lines().filter(line -> line.startsWith("standalone2:")).findFirst().orElse("");
+            stays += tell(cluster.node(node), "INFO", "standalone").lines().filter(line -> line.startsWith("standalone2:")).findFirst()
+                    .orElse("");
         }
         assertThat(stays).contains("keys=1,");
     }
@@ -287,7 +288,8 @@ class ImportVerbTest {
 
         assertThat(run.json().get("libraries")).hasSize(1);
         assertThat(run.err()).contains("other is not in the cluster").contains("--replace");
-        assertThat(List.of(tell(cluster.node(0), "FCALL", "one", 0), tell(cluster.node(1), "FCALL", "one", 0), tell(cluster.node(0), "FCALL", "two", 0)))
+        assertThat(List.of(tell(cluster.node(0), "FCALL", "one", 0), tell(cluster.node(1), "FCALL", "one", 0),
+                tell(cluster.node(0), "FCALL", "two", 0)))
                 .containsExactly("1", "1", "3");
         assertThat(Run.expecting(0, "import", any, "--from", from, "--replace").out()).containsPattern("copied: (own other|other own)");
         assertThat(tell(cluster.node(2), "FCALL", "two", 0)).isEqualTo("2");

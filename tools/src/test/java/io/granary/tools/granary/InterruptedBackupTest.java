@@ -53,7 +53,8 @@ class InterruptedBackupTest extends EmbeddedStories {
     private Run interruptedAfter(String text, String... arguments) throws IOException, InterruptedException {
         Path out = folder.resolve("out");
         Path err = folder.resolve("err");
-        Process process = new ProcessBuilder(CliProcess.command(arguments)).redirectOutput(out.toFile()).redirectError(err.toFile()).start();
+        Process process = new ProcessBuilder(CliProcess.command(arguments)).redirectOutput(out.toFile())
+                .redirectError(err.toFile()).start();
         try {
             await().atMost(TIMEOUT).until(() -> (Files.readString(out) + Files.readString(err)).contains(text));
             process.destroy();   // SIGTERM ends the process as SIGINT does

@@ -143,7 +143,8 @@ class LauncherTest {
     void newNodesThatLockOutTheToolAreStoppedAndLeaveOnlyTheirLogs() throws IOException {
         String port = Integer.toString(NodePorts.next());
         try {
-            assertThat(printed("up", "--port", port, "--directive", "requirepass secret") + Files.readString(errors)).contains("--password");
+            assertThat(printed("up", "--port", port, "--directive", "requirepass secret") + Files.readString(errors))
+                    .contains("--password");
             assertThat(folder.resolve("data")).doesNotExist();
 
             JsonNode locked = json("up", "--nodes", "1", "--port", port, "--directive", "user default on >secret ~* +@all");
@@ -250,7 +251,8 @@ class LauncherTest {
 
             String problem = json("up").path("problem").asText();
 
-            assertThat(problem).contains("the nodes run, but refuse this tool", "NOPERM", "user default on nopass", "-@all +get", "up --rescue");
+            assertThat(problem).contains("the nodes run, but refuse this tool", "NOPERM", "user default on nopass", "-@all +get",
+                    "up --rescue");
             // the tool may not ask whether the node has loaded its data, so it has not waited for that
             assertThat(Deadline.inSeconds(30).await(() -> servesKeys(port))).as("the node serves its clients").isTrue();
             assertThat(json("up", "--rescue").path("ok").asBoolean()).as(Files.readString(errors)).isTrue();

@@ -49,7 +49,8 @@ abstract class RebalanceStories extends MoveStories {
     void isShownByTop() throws IOException {
         Run top = done(run("top", seed, "--once"));
         // the first line may say instead how to undo the FLUSHALL behind the last story
-        assertThat(top.out()).contains(seed.toString(), empty.toString(), "4 nodes, 16,384 slots served").containsAnyOf("ok: 4 nodes", "granary undo");
+        assertThat(top.out()).contains(seed.toString(), empty.toString(), "4 nodes, 16,384 slots served")
+                .containsAnyOf("ok: 4 nodes", "granary undo");
         JsonNode facts = new ObjectMapper().readTree(done(run("top", seed, "--json")).out());
         assertThat(facts.path("nodes")).hasSize(4);
         assertThat(facts.path("nodes").get(0).path("state").asText()).isEqualTo("ok");

@@ -73,8 +73,10 @@ class ServerWithoutClusterTest {
 
         for (String node : List.of(address(), replica())) {
             assertThat(Run.expecting(0, "status", node).out()).containsPattern(address() + " +primary +- +ok +1 ")
-                    .containsPattern(replica() + " +replica +" + address()).contains("The server is ok: 2 nodes, 1 key").doesNotContain("slots");
-            assertThat(Run.expecting(0, "top", node, "--once").out()).containsPattern(address() + " +primary").contains("ok: 2 nodes, 1 key");
+                    .containsPattern(replica() + " +replica +" + address()).contains("The server is ok: 2 nodes, 1 key")
+                    .doesNotContain("slots");
+            assertThat(Run.expecting(0, "top", node, "--once").out()).containsPattern(address() + " +primary")
+                    .contains("ok: 2 nodes, 1 key");
         }
         JsonNode facts = Run.expecting(0, "status", address(), "--json").json();
         assertThat(facts.get("nodes").get(1).get("primary")).isEqualTo(facts.get("nodes").get(0).get("id"));
@@ -102,7 +104,8 @@ class ServerWithoutClusterTest {
         String backup = folder.resolve("backup").toString();
 
         Run.expecting(0, "backup", address(), backup);
-        assertThat(Run.expecting(0, "check", replica()).out()).contains("The server is ok: 1 primary, 1 replica, 2 keys").contains("The last backup is ");
+        assertThat(Run.expecting(0, "check", replica()).out()).contains("The server is ok: 1 primary, 1 replica, 2 keys")
+                .contains("The last backup is ");
 
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--cluster-databases", "2")) {
             Run.expecting(0, "restore", cluster.node(0).address(), backup);
@@ -144,7 +147,8 @@ class ServerWithoutClusterTest {
             await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(
                     new ObjectMapper().readTree(Run.expecting(0, "status", "--json", "127.0.0.1:" + standalone).out()).get("nodes"))
                     .extracting(node -> node.get("keys").asInt()).containsExactly(1, 1));
-            assertThat(Run.expecting(0, "check", "127.0.0.1:" + standalone).out()).isEqualTo("The server is ok: 1 primary, 1 replica, 1 key\n");
+            assertThat(Run.expecting(0, "check", "127.0.0.1:" + standalone).out())
+                    .isEqualTo("The server is ok: 1 primary, 1 replica, 1 key\n");
             try (RunningDashboard dashboard = new RunningDashboard("127.0.0.1:" + standalone);
                     PageClient page = PageClient.at(dashboard.url())) {
                 page.await("cluster", facts -> facts.get("ok").asBoolean() && facts.get("nodes").size() == 2);
@@ -161,7 +165,8 @@ class ServerWithoutClusterTest {
 
             assertThat(Run.expecting(0, "status", "127.0.0.1:" + standalone).out()).contains("The server is ok: 1 node, 1 key");
             Run.expecting(0, "backup", "127.0.0.1:" + standalone, folder.resolve("jobs").toString());
-            assertThat(Run.expecting(0, "check", cluster.node(0).address()).out()).as("the cluster itself has no backup").doesNotContain("backup");
+            assertThat(Run.expecting(0, "check", cluster.node(0).address()).out()).as("the cluster itself has no backup")
+                    .doesNotContain("backup");
             try (RunningDashboard dashboard = new RunningDashboard("127.0.0.1:" + standalone);
                     PageClient page = PageClient.at(dashboard.url())) {
                 page.await("cluster", facts -> facts.get("ok").asBoolean());

@@ -53,7 +53,8 @@ class SharedStateInBackupTest extends EmbeddedStories {
     }
 
     private String restore(String... options) {
-        return Run.expecting(0, Stream.concat(Stream.of("restore", any, folder.toString()), Stream.of(options)).toArray(String[]::new)).out();
+        return Run.expecting(0, Stream.concat(Stream.of("restore", any, folder.toString()), Stream.of(options))
+                .toArray(String[]::new)).out();
     }
 
     @Test

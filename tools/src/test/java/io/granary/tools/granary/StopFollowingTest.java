@@ -140,7 +140,8 @@ class StopFollowingTest {
             String cause = "the old server still refuses writes, because " + large.node(4).address() + " may have taken over";
             // the former runner may report the same until it has handed over
             String line = await().until(() -> Run.of("status", next).out().lines()
-                    .filter(each -> each.contains(cause) && each.contains(next + " cannot")).findFirst(), Optional::isPresent).orElseThrow();
+                    .filter(each -> each.contains(cause) && each.contains(next + " cannot")).findFirst(),
+                    Optional::isPresent).orElseThrow();
             assertThat(line).contains("cannot undo a take-over from " + old).doesNotContain("--stop");
             assertThat(Run.expecting(ExitCode.UNHEALTHY, "following", next).err()).contains(cause, "repeat granary take-over");
 

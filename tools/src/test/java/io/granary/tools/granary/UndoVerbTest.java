@@ -46,7 +46,8 @@ class UndoVerbTest extends EmbeddedStories {
     void allKeysComeBack() throws IOException {
         startAndFlush();
         assertThat(Run.expecting(0, "undo", any, "--dry-run").out()).isEqualTo("3,000 deleted keys can come back\n");
-        String told = "All slots are served, but FLUSHALL or FLUSHDB has just deleted 3,000 keys. If this was a mistake, run granary undo " + any + "\n";
+        String told = "All slots are served, but FLUSHALL or FLUSHDB has just deleted 3,000 keys. If this was a mistake, run granary undo "
+                + any + "\n";
         assertThat(Run.expecting(0, "status", any).out()).startsWith(told);
         assertThat(Run.expecting(0, "check", any).out()).startsWith(told);
 
@@ -55,7 +56,8 @@ class UndoVerbTest extends EmbeddedStories {
         assertThat(done.get("restored").asInt()).isEqualTo(KEYS);
         keys.assertIntact();
         assertThat(Run.expecting(0, "status", any).out()).doesNotContain("FLUSHALL");
-        assertThat(Run.expecting(0, "undo", any).out()).contains("0 keys are back").contains("No node has deleted keys any more. Restore a backup: granary restore " + any + " FOLDER");
+        assertThat(Run.expecting(0, "undo", any).out()).contains("0 keys are back")
+                .contains("No node has deleted keys any more. Restore a backup: granary restore " + any + " FOLDER");
     }
 
     @Simulated

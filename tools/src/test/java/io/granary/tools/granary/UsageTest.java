@@ -31,12 +31,12 @@ class UsageTest {
         "set-timeout :1 soon", "set-timeout :1 99", "create", "create :1 :2", "create :1 :2 :3 --replicas 1",
         "create :1 :2 :3 --replicas -1",
         "add-node", "del-node", "failover", "failover :1 :2 --force --takeover", "import :1", "import :1 --from x",
-        "import :1 --from :2 --pipeline 0", "follow", "follow :1 :2 --standalone-server 9", "following :1 --discard", "check :1 --timeout 0", "completion", "completion fish",
-        "set-timeout :1 1000 1000", "call :1 PING --only-primaries --only-replicas", "rebalance :1 --weight abc",
-        "rebalance :1 --weight abc=-1", "rebalance :1 --weight abc=much", "check :1 --replicas -1", "up --timeout -1",
-        "-h 127.0.0.1 -p 7001", "check --no-such-option --help", "help no-such-verb",
-        "chek --help", "up -h 127.0.0.1 -p 7001", "check 127.0.0.1:1 -p 1", "check -p 0", "check -u 127.0.0.1:1",
-        "check -p 1 -u redis://127.0.0.1:1", "create :1 :2 :3 -p 4",
+        "import :1 --from :2 --pipeline 0", "follow", "follow :1 :2 --standalone-server 9", "following :1 --discard",
+        "check :1 --timeout 0", "completion", "completion fish", "set-timeout :1 1000 1000",
+        "call :1 PING --only-primaries --only-replicas", "rebalance :1 --weight abc", "rebalance :1 --weight abc=-1",
+        "rebalance :1 --weight abc=much", "check :1 --replicas -1", "up --timeout -1",
+        "-h 127.0.0.1 -p 7001", "check --no-such-option --help", "help no-such-verb", "chek --help", "up -h 127.0.0.1 -p 7001",
+        "check 127.0.0.1:1 -p 1", "check -p 0", "check -u 127.0.0.1:1", "check -p 1 -u redis://127.0.0.1:1", "create :1 :2 :3 -p 4",
         "create redis://:a@:1 redis://:b@:2 :3", "check redis://:a@:1 -a b"})
     void wrongUsageIsExitCode2AndToldInTwoLines(String arguments) {
         Run run = Run.expecting(2, arguments.split(" "));

@@ -137,7 +137,9 @@ final class Kubernetes implements AutoCloseable {
         replace(kubelet.pods().stream().map(pod -> "pod/" + pod.name()).toList());
     }
 
-    /** Deletes objects, and waits for their successors. kubectl's own wait may take a new pod for the old one of this name, and never end. */
+    /**
+     * Deletes objects, and waits for their successors. kubectl's own wait may take a new pod for the old one of this name, and never end.
+     */
     private void replace(List<String> objects) throws IOException {
         List<String> old = uids(objects);
         assertThat(old).hasSameSizeAs(objects);

@@ -131,7 +131,8 @@ final class SeveralDatabasesTest {
         Survey survey = start(2);
         source.keys(0).clear();
         source.keys(1).clear();
-        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED, MemoryCheck.allowingAll(survey, ACCESS));
+        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED,
+                MemoryCheck.allowingAll(survey, ACCESS));
         restoration.run(List.of(new Backup.Part(backup(folder, 1, 0, 1), SlotSet.ALL)));
         assertThat(restoration.keys()).isEqualTo(3 * KEYS);
         for (int database = 0; database < 2; database++) {
@@ -143,7 +144,8 @@ final class SeveralDatabasesTest {
     @Test
     void keysOfADatabaseThatTheClusterLacksAreNamed(@TempDir Path folder) throws IOException {
         Survey survey = start(2);
-        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED, MemoryCheck.allowingAll(survey, ACCESS));
+        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED,
+                MemoryCheck.allowingAll(survey, ACCESS));
         restoration.run(List.of(new Backup.Part(backup(folder, 2), SlotSet.ALL)));
         assertThat(restoration.refused()).isEqualTo(KEYS);
         assertThat(restoration.refusedKeys()).isNotEmpty().allMatch(key -> key.contains("the cluster has no database 2"));

@@ -113,7 +113,8 @@ final class Clients {
         if (site.answering().stream().anyMatch(Clients::refusesMovingKey)) {
             writable = writable.minus(SlotSet.of(Fault.MOVED_SLOT));
         }
-        boolean standalone = atPorts.stream().map(CompletableFuture::join).toList().stream().allMatch(attempt -> attempt.read && attempt.written);
+        boolean standalone = atPorts.stream().map(CompletableFuture::join).toList().stream()
+                .allMatch(attempt -> attempt.read && attempt.written);
         return new Experience(Slot.COUNT - readable.size(), readable.size() - writable.size(), standalone);
     }
 
@@ -124,7 +125,8 @@ final class Clients {
     }
 
     private <T> List<CompletableFuture<T>> each(Function<SimulatedServer, T> client) {
-        return site.answering().stream().map(server -> CompletableFuture.supplyAsync(() -> client.apply(server), Thread::startVirtualThread)).toList();
+        return site.answering().stream()
+                .map(server -> CompletableFuture.supplyAsync(() -> client.apply(server), Thread::startVirtualThread)).toList();
     }
 
     /** The last slot of a node stands for all of them. */
@@ -187,12 +189,14 @@ final class Clients {
             for (Write write : writes) {
                 boolean excused = givenUp.contains(write.slot) && (!write.everywhere || hasLostAShard(write.slot));
                 if (slots.contains(write.slot) && !excused
-                        && Site.call(write.standalone ? site.standalonePort(server) : server.port(), "GET", write.key) instanceof Frame.Null) {
+                        && Site.call(write.standalone ? site.standalonePort(server) : server.port(), "GET",
+                                write.key) instanceof Frame.Null) {
                     missing.add(write);
                 }
             }
         }
-        assertThat(missing).as("acknowledged writes that are gone; the commands have named a loss for the slots %s", givenUp.ranges()).isEmpty();
+        assertThat(missing).as("acknowledged writes that are gone; the commands have named a loss for the slots %s",
+                givenUp.ranges()).isEmpty();
     }
 
     private boolean hasLostAShard(int slot) {
@@ -200,6 +204,7 @@ final class Clients {
     }
 
     private List<SimulatedServer> firstShardOf(int slot) {
-        return site.shards().get(IntStream.range(0, site.shards().size()).filter(shard -> site.firstSlot(shard) <= slot).max().orElseThrow());
+        return site.shards().get(IntStream.range(0, site.shards().size())
+                .filter(shard -> site.firstSlot(shard) <= slot).max().orElseThrow());
     }
 }

@@ -120,7 +120,8 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 Site.call(owner.port(), "CLUSTER", "SETSLOT", MOVED_SLOT, "MIGRATING", target.id());
                 if (atBothEnds) {
                     String source = Site.call(owner.port(), "CLUSTER", "MYID").text();
-                    site.at(String.valueOf(target.address())).ifPresent(node -> tell(site, node, "CLUSTER", "SETSLOT", MOVED_SLOT, "IMPORTING", source));
+                    site.at(String.valueOf(target.address()))
+                            .ifPresent(node -> tell(site, node, "CLUSTER", "SETSLOT", MOVED_SLOT, "IMPORTING", source));
                 }
             }
         } catch (IOException _) {

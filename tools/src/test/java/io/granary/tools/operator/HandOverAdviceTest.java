@@ -177,7 +177,8 @@ class HandOverAdviceTest extends WithOperator {
     }
 
     private void beHeardOnlyBy(SimulatedServer sender, SimulatedServer hearer) {
-        site.servers().stream().filter(server -> server != hearer && server != sender).forEach(server -> sender.host().cutTowards(server.host()));
+        site.servers().stream().filter(server -> server != hearer && server != sender)
+                .forEach(server -> sender.host().cutTowards(server.host()));
     }
 
     /** A replica of the source gets votes during the grant, and dies before it hears them. Returns this replica. */

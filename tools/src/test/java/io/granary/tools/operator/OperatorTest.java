@@ -56,7 +56,8 @@ class OperatorTest extends WithOperator {
             Operator operator = new Operator(site, random);
             repair(site, clients, operator);
             clients.requireWrites(operator.givenUp());
-            Stream.of(Kind.values()).forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
+            Stream.of(Kind.values())
+                    .forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
             Simulation.count("a loss that a command has named", !operator.givenUp().isEmpty());
         }
     }
@@ -254,7 +255,8 @@ class OperatorTest extends WithOperator {
     void aNodeWithoutAClusterAsksForNoReplica() throws IOException {
         try (Site site = new Site(folders, Setting.ZONES, NODE_TIMEOUT_MS, 1, 0, List.of())) {
             Pause.ms(LONG_MS);
-            assertThat(Reported.in(Site.call(site.servers().getFirst().port(), "PROBLEMS"))).extracting(Reported::code).containsExactly("no-cluster");
+            assertThat(Reported.in(Site.call(site.servers().getFirst().port(), "PROBLEMS"))).extracting(Reported::code)
+                    .containsExactly("no-cluster");
         }
     }
 

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /**
- * Looks after two sites, and does what the first line of {@code status} says. Besides, the operator knows only what a call to the other data
- * centre tells: whether its machines run, whether they have lost their disks, and whether that site has taken over.
+ * Looks after two sites, and does what the first line of {@code status} says. Besides, the operator knows only what a call to the other
+ * data centre tells: whether its machines run, whether they have lost their disks, and whether that site has taken over.
  */
 final class PairOperator {
 
@@ -84,7 +84,8 @@ final class PairOperator {
     }
 
     private void type(String command, Site here, Site other) {
-        Stream<String> words = Stream.of(command.split(" ")).map(word -> word.startsWith("surplus-") ? folder.resolve(word).toString() : word);
+        Stream<String> words = Stream.of(command.split(" "))
+                .map(word -> word.startsWith("surplus-") ? folder.resolve(word).toString() : word);
         Run run = here.granary(Stream.concat(words, Stream.of("--timeout", "10")).toArray(String[]::new));
         commands.add(run);
         Matcher next = Operator.COMMAND.matcher(run.err());

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
 /**
- * After some disasters, the first line of {@code status} says at both sites what clients get. Its advice lets a site accept writes while the other
- * one is away, and then makes the pair whole. No acknowledged write is gone, unless a site has lost its disks.
+ * After some disasters, the first line of {@code status} says at both sites what clients get. Its advice lets a site accept writes while
+ * the other one is away, and then makes the pair whole. No acknowledged write is gone, unless a site has lost its disks.
  */
 @Tag("system")
 @SuppressWarnings("NullAway.Init") // each test calls pair
@@ -180,7 +180,8 @@ class PairOperatorTest extends TwoSites {
                 Site active = acceptsWrites(eu) ? eu : us;
                 SimulatedServer node = active.runner();
                 Thread.startVirtualThread(() -> Run.of("take-over", other(active).address(), "--yes", "--timeout", "2"));
-                await().pollInterval(Duration.ofMillis(10)).until(() -> !active.ask(node, "INFO", "following").contains("site_state:active"));
+                await().pollInterval(Duration.ofMillis(10))
+                        .until(() -> !active.ask(node, "INFO", "following").contains("site_state:active"));
                 Pause.ms(random.nextInt(100));
                 hit.losePower();
                 goOnWithout(hit);

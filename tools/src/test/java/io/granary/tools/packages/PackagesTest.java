@@ -107,7 +107,8 @@ class PackagesTest {
         assertThat(List.of("README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "THIRD-PARTY.md", "ARCHITECTURE.md", "CONTRIBUTING.md",
                 "docs/operating/install.md")).allMatch(page -> Files.isReadable(installed.resolve(page)));
         assertThatItHasTheSbomAndTheLicences(installed);
-        assertThat(installed.resolve("lib/granary-server.aot")).as("the AOT cache; the log of the build says why it is missing").isNotEmptyFile();
+        assertThat(installed.resolve("lib/granary-server.aot"))
+                .as("the AOT cache; the log of the build says why it is missing").isNotEmptyFile();
         setPermissions("r-xr-xr-x");
         Map<Path, FileTime> before = installedFiles();
         Path granary = Files.createSymbolicLink(folder.resolve("granary"), installed.resolve("bin/granary"));

@@ -45,7 +45,8 @@ class LastingStandbyTest extends TwoSites {
 
     /** Stands for a line on which the runner gets the log, but no timely answer about the owners of the slots. */
     private void letRunnerSeeOwners(boolean sees) {
-        eu.running().forEach(server -> assertThat(eu.ask(server, "ACL", "SETUSER", SharedUsers.PAIR, (sees ? "+" : "-") + "cluster|nodes")).isEqualTo("OK"));
+        eu.running().forEach(server -> assertThat(eu.ask(server, "ACL", "SETUSER", SharedUsers.PAIR, (sees ? "+" : "-") + "cluster|nodes"))
+                .isEqualTo("OK"));
     }
 
     /** Writes more to the first shard than its backlog holds, while the line is down. */
@@ -278,7 +279,8 @@ class LastingStandbyTest extends TwoSites {
 
     @Simulated
     void aLinkDoesNotWaitForASlotFromAPrimaryThatHasRestarted() {
-        start(new Shape(2, 0), new Shape(1, 0), "--appendonly", "yes", "--appendfsync", "always", "--rdbcompression", "no", "--repl-timeout", "600");
+        start(new Shape(2, 0), new Shape(1, 0), "--appendonly", "yes", "--appendfsync", "always", "--rdbcompression", "no",
+                "--repl-timeout", "600");
         eu.ask("SET", MOVING, noise(200_000));
         pair();
         SimulatedServer second = eu.owner(Slot.COUNT - 1);

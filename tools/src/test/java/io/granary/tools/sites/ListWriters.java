@@ -90,7 +90,8 @@ final class ListWriters implements AutoCloseable {
         for (String key : KEYS) {
             List<Long> stored = active.reply(active.owner(Slot.of(key.getBytes(US_ASCII))).port(), "LRANGE", key, 0, -1).items().stream()
                     .map(item -> Long.valueOf(item.text())).toList();
-            assertThat(stored).as("list %s", key).doesNotHaveDuplicates().containsSubsequence(writesTo(key).stream().map(Write::number).toList());
+            assertThat(stored).as("list %s", key).doesNotHaveDuplicates()
+                    .containsSubsequence(writesTo(key).stream().map(Write::number).toList());
         }
         List<Write> inOrder = acknowledged.stream().sorted(Comparator.comparingLong(Write::sentNanos)).toList();
         assertThat(IntStream.range(1, inOrder.size()).filter(i -> inOrder.get(i).site() != inOrder.get(i - 1).site()).count())

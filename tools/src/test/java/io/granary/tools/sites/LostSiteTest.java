@@ -68,7 +68,8 @@ class LostSiteTest extends TwoSites {
 
         line.heal();
         for (SimulatedServer primary : eu.primaries()) {
-            soon(() -> assertThat(eu.askStandalone(primary, "SET", "late", "2")).isEqualTo("READONLY This site is closed. Write to " + us.address()));
+            soon(() -> assertThat(eu.askStandalone(primary, "SET", "late", "2"))
+                    .isEqualTo("READONLY This site is closed. Write to " + us.address()));
         }
         assertThat(eu.ask("GET", "surplus:1")).isEqualTo("1");
         assertThat(eu.granary("following", eu.address(), "--open").code()).isNotZero();
@@ -118,7 +119,8 @@ class LostSiteTest extends TwoSites {
     void theOperatorLearnsThatAPartOfTheOtherSiteAcceptsWrites() {
         pair(new Shape(3, 0), new Shape(1, 0), "--cluster-require-full-coverage", "no");
         eu.owner(16383).kill(true);
-        assertThat(granary("take-over", us.address(), "--lost", "--yes").err()).containsPattern("answers, and accepts writes for 109\\d\\d slots");
+        assertThat(granary("take-over", us.address(), "--lost", "--yes").err())
+                .containsPattern("answers, and accepts writes for 109\\d\\d slots");
         soon(() -> assertThat(eu.askStandalone(eu.servers().getFirst(), "SET", "late", "1")).startsWith("READONLY This site is closed"));
     }
 
@@ -136,7 +138,8 @@ class LostSiteTest extends TwoSites {
         // the line has one queue, so the snapshot of the other shard must enter it first
         eu.ask(eu.owner(16383), "CONFIG", "SET", "rdb-key-save-delay", 2_000_000);
         line.bytesPerSecond(SLOW_BYTES_PER_SECOND);
-        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1", us.runner().port()))
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1",
+                us.runner().port()))
                 .isEqualTo("OK");
         Pause.ms(10_000);
         eu.losePower();

@@ -39,7 +39,8 @@ class PairTest extends TwoSites {
         assertFollows("after");
         assertThat(us.ask("SET", "after", "3")).isEqualTo("READONLY This site is a standby. Write to " + eu.address());
         assertThat(granary("following", eu.address()).out()).contains("This site is active, and " + us.address() + " is its standby");
-        assertThat(granary("following", us.address()).out()).containsPattern("standby of " + eu.address() + ": complete up to \\d\\d:\\d\\d:\\d\\d UTC");
+        assertThat(granary("following", us.address()).out())
+                .containsPattern("standby of " + eu.address() + ": complete up to \\d\\d:\\d\\d:\\d\\d UTC");
         assertThat(metricsOfUs()).containsPattern("\ngranary_standby_complete_timestamp_seconds [1-9]");
         assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "END")).contains("forms a pair");
         assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "STOP", "DISCARD")).contains("forms a pair");
@@ -71,7 +72,8 @@ class PairTest extends TwoSites {
         us.askStandalone(us.runner(), "SET", "own", "1");
         assertThat(us.granary("follow", eu.address(), us.address(), "--standby").err()).contains("has keys already");
         us.askStandalone(us.runner(), "DEL", "own");
-        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1", eu.runner().port()))
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1",
+                eu.runner().port()))
                 .contains("finds another cluster");
         assertThat(us.ask("SET", "key", "1")).isEqualTo("OK");
         soon(() -> assertThat(eu.ask("SET", "key", "1")).isEqualTo("OK"));

@@ -34,8 +34,9 @@ public final class Site {
     public static final int NODE_TIMEOUT_MS = 1000;
 
     private static final int BUS_DISTANCE = 10_000;
-    private static final List<String> USUAL = List.of("--cluster-enabled", "yes", "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS),
-            "--cluster-shared", "users functions settings", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes");
+    private static final List<String> USUAL = List.of("--cluster-enabled", "yes",
+            "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--cluster-shared", "users functions settings",
+            "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes");
 
     private final String name;
     private final Shape shape;
@@ -57,7 +58,8 @@ public final class Site {
         for (int i = 0; i < shape.nodes(); i++) {
             int standalonePort = NodePorts.next();
             try {
-                standalonePorts.put(new SimulatedServer(folder, Stream.of(USUAL, List.of("--standalone-port", Integer.toString(standalonePort)),
+                standalonePorts.put(new SimulatedServer(folder, Stream.of(USUAL,
+                        List.of("--standalone-port", Integer.toString(standalonePort)),
                         directives).flatMap(List::stream).toList()), standalonePort);
             } catch (IOException failure) {
                 throw new UncheckedIOException(failure);
@@ -122,7 +124,8 @@ public final class Site {
         List<SimulatedServer> owners = new ArrayList<>();
         soon(() -> {
             owners.clear();
-            running().stream().filter(server -> myself(server).slots().stream().anyMatch(range -> range.contains(slot))).forEach(owners::add);
+            running().stream().filter(server -> myself(server).slots().stream().anyMatch(range -> range.contains(slot)))
+                    .forEach(owners::add);
             assertThat(owners).as("the owners of slot %d in %s", slot, name).hasSize(1);
         });
         return owners.getFirst();

@@ -12,7 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 
-/** A node of eu or the line fails at each step of a planned switch, in both directions. The nodes complete each switch without an operator. */
+/**
+ * A node of eu or the line fails at each step of a planned switch, in both directions. The nodes complete each switch without an operator.
+ */
 @Tag("soak")
 class SwitchFailuresTest extends TwoSites {
 
@@ -102,7 +104,8 @@ class SwitchFailuresTest extends TwoSites {
     private void switchTo(Site next, Step step, Fault fault) {
         Simulation.note("the switch to " + next + " is disturbed at " + step);
         int first = Simulation.lines().size();
-        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> next.granary("take-over", next.address()), Thread.ofPlatform()::start);
+        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> next.granary("take-over", next.address()),
+                Thread.ofPlatform()::start);
         for (int index = first; !hasState(index, step.state, run); index++) {
             assertThat(index - first).isLessThan(1000);
         }

@@ -109,7 +109,8 @@ class SwitchTest extends TwoSites {
         assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
 
         String id = InfoText.parse(eu.ask("INFO", "following")).text("site_pair");
-        assertThat(eu.ask(eu.runner(), "CLUSTER", "FOLLOW", "SWITCH", id, 1, "CLOSE", System.currentTimeMillis() - 60_000)).contains("too late");
+        assertThat(eu.ask(eu.runner(), "CLUSTER", "FOLLOW", "SWITCH", id, 1, "CLOSE", System.currentTimeMillis() - 60_000))
+                .contains("too late");
         assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
     }
 

@@ -47,7 +47,8 @@ public abstract class TwoSites {
 
     /** Repeats an assertion until it holds, for a minute. A node may be down meanwhile. */
     public static void soon(ThrowingRunnable assertion) {
-        await().atMost(SOON).pollDelay(Duration.ZERO).pollInterval(POLL).ignoreException(UncheckedIOException.class).untilAsserted(assertion);
+        await().atMost(SOON).pollDelay(Duration.ZERO).pollInterval(POLL).ignoreException(UncheckedIOException.class)
+                .untilAsserted(assertion);
     }
 
     @AfterEach

@@ -63,7 +63,8 @@ class WhatComesAlongTest extends TwoSites {
             assertThat(us.ask(server, "FCALL_RO", "price", 0)).isEqualTo("1");
             assertThat(us.ask(server, "CONFIG", "GET", "timeout")).contains("500");
         }));
-        assertThat(List.of(atFirst(us, "ACL", "DELUSER", "shop"), atFirst(us, "FUNCTION", "DELETE", "price"), atFirst(us, "CONFIG", "SET", "timeout", 1)))
+        assertThat(List.of(atFirst(us, "ACL", "DELUSER", "shop"), atFirst(us, "FUNCTION", "DELETE", "price"),
+                atFirst(us, "CONFIG", "SET", "timeout", 1)))
                 .allMatch(reply -> reply.startsWith(REFUSAL));
         assertThat(atFirst(us, "CONFIG", "SET", "slowlog-max-len", 7)).isEqualTo("OK");
 
@@ -110,7 +111,8 @@ class WhatComesAlongTest extends TwoSites {
         assertThat(standalone(us, "SELECT 3", "LLEN jobs")).isEqualTo("(integer) 2");
         assertThat(standalone(us, "SET b other")).contains(REFUSAL);
 
-        standalone(eu, "MULTI", "MSET x 1 y 2", "SELECT 3", "RENAME jobs done", "EXEC", "SWAPDB 3 4", "SELECT 5", "SET gone 1", "FLUSHDB", "SET last 1");
+        standalone(eu, "MULTI", "MSET x 1 y 2", "SELECT 3", "RENAME jobs done", "EXEC", "SWAPDB 3 4", "SELECT 5", "SET gone 1", "FLUSHDB",
+                "SET last 1");
         soon(() -> assertThat(standalone(us, "SELECT 5", "KEYS *")).isEqualTo("1) \"last\""));
         assertThat(standalone(us, "SELECT 4", "LLEN done")).isEqualTo("(integer) 2");
         assertThat(standalone(us, "MGET b x y")).isEqualTo(standalone(eu, "MGET b x y")).contains("first");
@@ -147,7 +149,8 @@ class WhatComesAlongTest extends TwoSites {
         pair();
         addNotedList("in log");
         int slot = Slot.of("b".getBytes(StandardCharsets.US_ASCII));
-        assertThat(eu.ask(eu.owner(slot), "CLUSTER", "SETSLOT", slot, "MIGRATING", eu.id(eu.servers().get(1)))).contains("do not move key by key");
+        assertThat(eu.ask(eu.owner(slot), "CLUSTER", "SETSLOT", slot, "MIGRATING", eu.id(eu.servers().get(1))))
+                .contains("do not move key by key");
         eu.moveSlot(slot, eu.servers().get(1));
 
         keys.forEach(key -> require(eu.ask("RPUSH", key, 3, 4)));

@@ -109,9 +109,9 @@ class RejoinTest extends TwoSites {
 
         Run rejoin = rejoin(0);
         assertThat(rejoin.json().path("gaps")).isEmpty();
-        assertThat(listed()).containsExactlyInAnyOrder("changed\t0\t\"a\"", "changed\t0\t\"b\"", "deleted\t0\t\"doomed\"", "deleted\t0\t\"{a}old\"",
-                "changed\t0\t\"{a}new\"", "changed\t0\t\"{kept}copy\"", "changed\t0\t\"two\\nlines\"", "changed\t0\t\"{b}list\"",
-                "changed\tstandalone-1/0\t\"alone\"");
+        assertThat(listed()).containsExactlyInAnyOrder("changed\t0\t\"a\"", "changed\t0\t\"b\"", "deleted\t0\t\"doomed\"",
+                "deleted\t0\t\"{a}old\"", "changed\t0\t\"{a}new\"", "changed\t0\t\"{kept}copy\"", "changed\t0\t\"two\\nlines\"",
+                "changed\t0\t\"{b}list\"", "changed\tstandalone-1/0\t\"alone\"");
         awaitCopy(eu, us);
         assertThat(eu.ask("GET", LOW)).isEqualTo("of the new site");
         assertThat(eu.askStandalone(first, "GET", "alone")).isEqualTo("arrived");
@@ -158,7 +158,8 @@ class RejoinTest extends TwoSites {
         eu.ask(eu.runner(), "FUNCTION", "LOAD", "#!lua name=late\nredis.register_function('late', function() return 'saved' end)");
         takeOver();
 
-        assertThat(granary("rejoin", eu.address(), "--surplus", surplus().toString(), "--yes").out()).contains("users, functions", "not listed");
+        assertThat(granary("rejoin", eu.address(), "--surplus", surplus().toString(), "--yes").out())
+                .contains("users, functions", "not listed");
         granary("restore", us.address(), surplus().resolve("site").toString(), "--replace");
         assertThat(us.ask(us.runner(), "ACL", "USERS")).contains("late");
         assertThat(us.ask(us.runner(), "FCALL", "late", 0)).isEqualTo("saved");
@@ -295,7 +296,8 @@ class RejoinTest extends TwoSites {
             Pause.ms(afterMs);
             eu.losePower();
         });
-        Simulation.count("an interruption", us.granary("rejoin", eu.address(), "--surplus", surplus().toString(), "--timeout", "4").code() != 0);
+        Simulation.count("an interruption",
+                us.granary("rejoin", eu.address(), "--surplus", surplus().toString(), "--timeout", "4").code() != 0);
         blackout.join();
         eu.start();
         eu.awaitWhole();
@@ -326,7 +328,8 @@ class RejoinTest extends TwoSites {
         soon(() -> assertThat(eu.ask("SET", "third", "value")).isEqualTo("OK"));
         line.heal();
         soon(() -> assertThat(us.ask("SET", "second", "surplus")).startsWith("READONLY"));
-        assertThat(Run.expecting(1, "rejoin", us.address(), "--surplus", surplus().toString(), "--yes").err()).contains("another take-over");
+        assertThat(Run.expecting(1, "rejoin", us.address(), "--surplus", surplus().toString(), "--yes").err())
+                .contains("another take-over");
         assertThat(listed()).containsExactlyInAnyOrderElementsOf(BOTH_CHANGED);
 
         line.cut();

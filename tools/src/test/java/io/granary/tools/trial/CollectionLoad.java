@@ -31,8 +31,8 @@ final class CollectionLoad implements AutoCloseable {
             "MOVED", "ASK", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "READONLY", "MASTERDOWN", "NOREPLICAS");
 
     /**
-     * What a command is told that was sent twice, since its first reply was lost, and one that has run, but whose changes may be lost. Neither
-     * is sent again.
+     * What a command is told that was sent twice, since its first reply was lost, and one that has run, but whose changes may be lost.
+     * Neither is sent again.
      */
     private static final Set<String> DONE = Set.of("BUSYGROUP", "UNCONFIRMED");
 

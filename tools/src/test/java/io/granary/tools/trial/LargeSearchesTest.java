@@ -45,7 +45,8 @@ class LargeSearchesTest {
     }
 
     private static RedisServer start(Path launcher, String... directives) {
-        return RedisServer.run(launcher.toString(), Stream.concat(Stream.of("--cluster-enabled", "yes"), Stream.of(directives)).toArray(String[]::new));
+        return RedisServer.run(launcher.toString(),
+                Stream.concat(Stream.of("--cluster-enabled", "yes"), Stream.of(directives)).toArray(String[]::new));
     }
 
     /** Makes a cluster with an index. Document {@code i} has the number {@code i}, and is the farther from the origin, the higher it is. */
@@ -168,7 +169,8 @@ class LargeSearchesTest {
             CompletableFuture<Frame> found = later(first, "FT.SEARCH again * LIMIT 0 0");
             // with one event loop, the node has begun to count its wait when it shows the blocked request
             await().pollInterval(Duration.ofMillis(5)).until(() -> second.ask("INFO", "clients").text().contains("blocked_clients:1"));
-            // the node gives up its wait after 13.5 s, and the search has failed after 15 s. So the time for the signal belongs to the pause
+            // the node gives up its wait after 13.5 s, and the search has failed after 15 s. So the time for the signal belongs to the
+            // pause
             long continuedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(13_600);
             ProcessMachine.signal(process, "STOP");
             try {

@@ -35,7 +35,8 @@ class LargeValuesBetweenReleasesTest {
         Program released = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
         Program present = Program.granary(TestLauncher.writeTo(folder));
         List<Program> programs = List.of(released, present, present, released, present, released);
-        try (TrialCluster cluster = TrialCluster.start(programs, NodePorts.next(2 * SHARDS), folder, 15_000, "--enable-debug-command", "yes")) {
+        try (TrialCluster cluster = TrialCluster.start(programs, NodePorts.next(2 * SHARDS), folder, 15_000,
+                "--enable-debug-command", "yes")) {
             TrialNode first = cluster.nodes().getFirst();
             String tag = TrialCluster.tagOf(first);
             try (Connection client = Connection.to(first.address().port())) {

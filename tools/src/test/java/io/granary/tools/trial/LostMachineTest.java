@@ -104,7 +104,8 @@ class LostMachineTest {
 
     private void start(TestHosts hosts, int node) throws IOException {
         Path own = Files.createDirectory(folder.resolve("node" + node));
-        String seeds = IntStream.range(0, NODES).mapToObj(seed -> TestHosts.address(seed % HOSTS) + ":" + port(seed)).collect(Collectors.joining(" "));
+        String seeds = IntStream.range(0, NODES).mapToObj(seed -> TestHosts.address(seed % HOSTS) + ":" + port(seed))
+                .collect(Collectors.joining(" "));
         Files.writeString(own.resolve("granary.conf"), """
                 bind %s
                 port %d

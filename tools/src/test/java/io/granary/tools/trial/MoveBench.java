@@ -88,7 +88,8 @@ public final class MoveBench implements Runnable {
             double[] others = contestants.include(peer) ? measure(peer, port) : new double[0];
             double[] ours = contestants.include(granary) ? measure(granary, port + 2) : new double[0];
             if (others.length > 0 && ours.length > 0) {
-                out.printf(Locale.ROOT, "%nThe first move of %s takes %.2f times as long as Granary's, the median of the later ones %.2f.%n",
+                out.printf(Locale.ROOT, "%nThe first move of %s takes %.2f times as long as Granary's, the median of the later "
+                        + "ones %.2f.%n",
                         peer.name(), others[0] / ours[0], medianOfLater(others) / medianOfLater(ours));
             }
         } catch (IOException failure) {

@@ -233,9 +233,11 @@ class PromiseVerbTest extends ClusterStories {
 
         weak.ask("CONFIG", "SET", "cluster-linearizable-reads", "no");
         assertThat(weak.log()).content().contains("changed cluster-linearizable-reads from yes to no");
-        assertThat(Run.expecting(3, "promise", any).out()).contains("falls short: " + weak.address() + " lacks cluster-linearizable-reads yes");
+        assertThat(Run.expecting(3, "promise", any).out())
+                .contains("falls short: " + weak.address() + " lacks cluster-linearizable-reads yes");
         assertThat(Run.expecting(0, "status", any).out()).contains("Promise: falls short: " + weak.address());
-        assertThat(Run.expecting(0, "check", any).out()).contains("lacks cluster-linearizable-reads yes. Run granary promise " + any + " on");
+        assertThat(Run.expecting(0, "check", any).out())
+                .contains("lacks cluster-linearizable-reads yes. Run granary promise " + any + " on");
         Run refused = Run.expecting(1, "add-node", plain, any, "--replica");
         assertThat(refused.err()).contains("lacks cluster-write-quorum or cluster-linearizable-reads", "granary promise " + any + " on");
 

@@ -119,7 +119,8 @@ final class RandomChanges {
         return switch (random.nextInt(6)) {
             case 0 -> List.of("XTRIM", key, "MAXLEN", "~", ELEMENTS / 4);
             case 1 -> List.of("XGROUP", "CREATE", key, "group" + random.nextInt(1000), "0", "MKSTREAM");
-            default -> List.of("XADD", key, "*", "field:" + random.nextInt(3), "element:" + element(), "other", "x".repeat(random.nextInt(50)));
+            default -> List.of("XADD", key, "*", "field:" + random.nextInt(3), "element:" + element(), "other",
+                    "x".repeat(random.nextInt(50)));
         };
     }
 

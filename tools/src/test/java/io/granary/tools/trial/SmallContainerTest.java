@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Full caches of 50 MB in control groups of 256 MB, as the manual sizes them, on a host that seems to have 64 cores. No node is killed, and no
- * acknowledged write is lost.
+ * Full caches of 50 MB in control groups of 256 MB, as the manual sizes them, on a host that seems to have 64 cores. No node is killed, and
+ * no acknowledged write is lost.
  */
 class SmallContainerTest {
 
@@ -351,8 +351,8 @@ class SmallContainerTest {
     }
 
     /**
-     * Without the pages of program files, about 50 MB. The kernel charges them to the group that has read them first, which is seldom that of
-     * the node, and can drop them. What it kills for is anonymous memory.
+     * Without the pages of program files, about 50 MB. The kernel charges them to the group that has read them first, which is seldom that
+     * of the node, and can drop them. What it kills for is anonymous memory.
      */
     private static long peakMb(TrialNode node) throws IOException {
         List<String> status = Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"));

@@ -194,8 +194,8 @@ final class StandaloneJobs implements AutoCloseable {
     }
 
     /**
-     * Adds no more jobs, and waits until the queue is empty. Returns what is wrong: errors, clients that have lost more than one connection by a
-     * kill, and acknowledged jobs that have not run exactly once. A job whose LPUSH was not acknowledged may be missing.
+     * Adds no more jobs, and waits until the queue is empty. Returns what is wrong: errors, clients that have lost more than one connection
+     * by a kill, and acknowledged jobs that have not run exactly once. A job whose LPUSH was not acknowledged may be missing.
      */
     List<String> finish() throws IOException {
         adds = false;

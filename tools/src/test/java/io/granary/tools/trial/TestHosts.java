@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Some hosts with a switch between them. Each of them and the switch is a network namespace of Linux, so the network of this machine does not
- * change, and no packet leaves them. Needs root.
+ * Some hosts with a switch between them. Each of them and the switch is a network namespace of Linux, so the network of this machine does
+ * not change, and no packet leaves them. Needs root.
  */
 final class TestHosts implements AutoCloseable {
 

@@ -23,7 +23,8 @@ class RestartCommandTest {
 
     /** Nodes announce their addresses, so an address may be any text. */
     @ParameterizedTest
-    @ValueSource(strings = {"$(touch x)", "`id`", "a b", "a;b", "a'b", "a\"b", "a\\b", "*", "a\nb", "-oProxyCommand=x", "~root", "é", "!!", ""})
+    @ValueSource(strings = {"$(touch x)", "`id`", "a b", "a;b", "a'b", "a\"b", "a\\b", "*", "a\nb", "-oProxyCommand=x", "~root",
+            "é", "!!", ""})
     void anAddressThatAShellCouldMisreadIsRefused(String host) {
         assertThatThrownBy(() -> new RestartCommand("restart {node}").lineFor(new Address(host, 7001)))
                 .isInstanceOf(IOException.class).hasMessageContaining("cluster-announce-ip");

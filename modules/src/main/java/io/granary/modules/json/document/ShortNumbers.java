@@ -76,7 +76,8 @@ final class ShortNumbers {
 
     /** The position after an element: that of the next one, or the usual one after the array. */
     static long next(long position) {
-        return (position >>> Integer.SIZE & COUNT_MAX - 1) == 0 ? place(position) + Integer.BYTES : position - (1L << Integer.SIZE) + Integer.BYTES;
+        return (position >>> Integer.SIZE & COUNT_MAX - 1) == 0
+                ? place(position) + Integer.BYTES : position - (1L << Integer.SIZE) + Integer.BYTES;
     }
 
     // -- writing

@@ -22,8 +22,8 @@ public final class Expression {
     }
 
     /**
-     * Computes the value for a row. Throws a {@link io.granary.slots.command.CommandException} if the row lacks a field that is needed, or if
-     * a value has the wrong type.
+     * Computes the value for a row. Throws a {@link io.granary.slots.command.CommandException} if the row lacks a field that is needed, or
+     * if a value has the wrong type.
      */
     public Value evaluate(Fields row) {
         return term.evaluate(row);

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A value of a row, such as a field of a document or the result of an expression. Truth values are the numbers 1 and 0. If a row does not have
- * a field at all, the value is the null of Java instead.
+ * A value of a row, such as a field of a document or the result of an expression. Truth values are the numbers 1 and 0. If a row does not
+ * have a field at all, the value is the null of Java instead.
  */
 public sealed interface Value {
 
@@ -84,7 +84,8 @@ public sealed interface Value {
             case Number number -> NumberText.of(number.value);
             case Text text -> text.text;
             case Items items -> items.values.stream().map(Value::text).collect(Collectors.joining(","));
-            case Pairs pairs -> pairs.fields.entrySet().stream().map(each -> each.getKey() + "," + each.getValue().text()).collect(Collectors.joining(","));
+            case Pairs pairs -> pairs.fields.entrySet().stream().map(each -> each.getKey() + "," + each.getValue().text())
+                    .collect(Collectors.joining(","));
             case Json json -> json.text;
             case Null _ -> "";
         };

@@ -46,7 +46,8 @@ public record Catalog(Map<String, Definition> indexes, Map<String, String> alias
 
     /** The name of the hash. In a cluster, each slot needs another one, with a tag that lies in the slot. */
     public static String key(Keyspace keyspace, SlotStore store) {
-        return keyspace.numbers().areDistributed(store.database()) ? ReservedKeys.INDEXES + ":{" + Tags.ALL.of(store.slot()) + "}" : ReservedKeys.INDEXES;
+        return keyspace.numbers().areDistributed(store.database())
+                ? ReservedKeys.INDEXES + ":{" + Tags.ALL.of(store.slot()) + "}" : ReservedKeys.INDEXES;
     }
 
     /** Reads the hash of a store. Definitions that this version does not understand are left out. */

@@ -3,8 +3,8 @@ package io.granary.modules.search.index;
 import java.util.function.Consumer;
 
 /**
- * The latest keys of which only numbers have changed. The indexes take them in groups: each key needs a few places of the memory that are not in
- * the processor's cache, and the processor can wait for those of all keys at the same time.
+ * The latest keys of which only numbers have changed. The indexes take them in groups: each key needs a few places of the memory that are
+ * not in the processor's cache, and the processor can wait for those of all keys at the same time.
  */
 final class ChangedNumbers {
 

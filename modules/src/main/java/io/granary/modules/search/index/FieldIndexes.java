@@ -136,7 +136,8 @@ final class FieldIndexes {
 
         void addTo(LongDocument document) {
             for (FieldValue<?> each : byField.values()) {
-                if (each.field instanceof TextFieldIndex field && each.value instanceof TextFieldIndex.Texts(List<String> texts, String language)) {
+                if (each.field instanceof TextFieldIndex field
+                        && each.value instanceof TextFieldIndex.Texts(List<String> texts, String language)) {
                     document.addTexts(field.number(), texts, language);
                 }
             }
@@ -170,7 +171,10 @@ final class FieldIndexes {
         return sum;
     }
 
-    /** Sets the numbers of a document to those of the open key. Returns false if it has other fields than before, so that it must be read in full. */
+    /**
+     * Sets the numbers of a document to those of the open key. Returns false if it has other fields than before, so that it must be read in
+     * full.
+     */
     boolean updateNumbers(int document, KeyReader reader) {
         try {
             for (NumericIndex each : numbers) {

@@ -6,7 +6,10 @@ import io.granary.modules.search.text.Preparation;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of a query that take long, in short steps: its words, then its VECTOR_RANGEs. {@link Evaluation#find} then has little left to do. */
+/**
+ * The parts of a query that take long, in short steps: its words, then its VECTOR_RANGEs. {@link Evaluation#find} then has little left to
+ * do.
+ */
 final class FilterPreparation {
 
     private final Evaluation evaluation;

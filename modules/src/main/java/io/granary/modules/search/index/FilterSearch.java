@@ -7,8 +7,8 @@ import io.granary.modules.search.text.Scoring;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query without KNN in short steps: the words, then the parts of the query that combine them, then the scores. Keys may change between two steps.
- * The search finds the documents that the index had at the beginning, because an index keeps the entries of former documents.
+ * A query without KNN in short steps: the words, then the parts of the query that combine them, then the scores. Keys may change between
+ * two steps. The search finds the documents that the index had at the beginning, because an index keeps the entries of former documents.
  */
 public final class FilterSearch implements SteppedSearch {
 

@@ -45,7 +45,9 @@ final class IndexLinks {
         return any(Vectors::haveNewLinks);
     }
 
-    /** Writes the links of some vectors of a field, from the first or from a later one on. Returns the next one, or {@link DocumentSet#END}. */
+    /**
+     * Writes the links of some vectors of a field, from the first or from a later one on. Returns the next one, or {@link DocumentSet#END}.
+     */
     int write(String scope, String field, int from, NativeBytes into) {
         if (from == 0) {
             vectors(field).beginLinks(graphName(scope, field), into);

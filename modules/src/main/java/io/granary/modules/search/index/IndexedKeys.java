@@ -36,8 +36,8 @@ interface IndexedKeys {
     long size();
 
     /**
-     * Visits at least {@code count} keys from a cursor on, or all remaining ones if there are fewer. Returns the cursor for the next call; 0 at
-     * the end.
+     * Visits at least {@code count} keys from a cursor on, or all remaining ones if there are fewer. Returns the cursor for the next call;
+     * 0 at the end.
      */
     long scan(long cursor, int count, StoreVisitor visitor);
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The search indexes of one store. A write only notes its key. {@link #catchUp} applies the notes before a search, so a search sees every
  * write before it, and bulk loads run at full speed. If there are too many notes, if keys are evicted, or if a search waits, each further
- * write applies some of them. So a search does not wait for ever while other clients write. If a write has only changed numbers, the indexes take
- * them a few writes later, without a note.
+ * write applies some of them. So a search does not wait for ever while other clients write. If a write has only changed numbers, the
+ * indexes take them a few writes later, without a note.
  *
  * <p>The definitions are data of the store ({@link Catalog}). When they change, here or on the primary, this class makes and drops indexes
  * accordingly. A new index reads all keys in steps, also before the next search.
@@ -152,7 +152,9 @@ public final class Indexes implements KeyFollower {
         return indexes.values();
     }
 
-    /** Which part of the keys that were there before an index it has read, approximately. It is 1 only if the index has read all of them. */
+    /**
+     * Which part of the keys that were there before an index it has read, approximately. It is 1 only if the index has read all of them.
+     */
     public double scannedShare(Index index) {
         return scans.isDone(index) ? 1 : Math.min(0.99, (double) index.size() / keys.size());
     }
@@ -246,8 +248,8 @@ public final class Indexes implements KeyFollower {
     }
 
     /**
-     * Gives the indexes the numbers that have changed, without notes: the keys are still in the processor's cache. The commands that have changed
-     * them have ended.
+     * Gives the indexes the numbers that have changed, without notes: the keys are still in the processor's cache. The commands that have
+     * changed them have ended.
      *
      * @param changing the key that a command is changing now; null if there is none. Its own change follows
      */
@@ -286,7 +288,10 @@ public final class Indexes implements KeyFollower {
         helpToSweep();
     }
 
-    /** While keys are evicted, writers apply notes at once. Otherwise, many documents would later need memory together, and push out other keys. */
+    /**
+     * While keys are evicted, writers apply notes at once. Otherwise, many documents would later need memory together, and push out other
+     * keys.
+     */
     private boolean writersApplyNotes() {
         return searchWaits || changes.areTooMany() || sweeps.isMemoryFull(nowMs);
     }
@@ -361,7 +366,8 @@ public final class Indexes implements KeyFollower {
 
     /** The names of the temporary indexes that were not used for too long. */
     public List<String> forgotten() {
-        return indexes.values().stream().filter(index -> index.definition().isForgotten(index.idleMs(nowMs))).map(index -> index.definition().name()).toList();
+        return indexes.values().stream().filter(index -> index.definition().isForgotten(index.idleMs(nowMs)))
+                .map(index -> index.definition().name()).toList();
     }
 
     /** The number of indexes that are made. Needs no lock. */
@@ -377,8 +383,8 @@ public final class Indexes implements KeyFollower {
     // -- in idle time
 
     /**
-     * Takes a step of the work that makes indexes faster or smaller: what is left of former documents is freed, new vectors get their links, and an
-     * index that has lost most of its documents is replaced. Searches need not wait for it. Returns whether there is more.
+     * Takes a step of the work that makes indexes faster or smaller: what is left of former documents is freed, new vectors get their
+     * links, and an index that has lost most of its documents is replaced. Searches need not wait for it. Returns whether there is more.
      */
     public boolean tidy() {
         if (replacement.isRunning()) {

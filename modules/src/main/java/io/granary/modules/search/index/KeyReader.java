@@ -432,7 +432,8 @@ public final class KeyReader {
     @Nullable PackedElement bytes(Source source, int expected) throws InvalidFieldException {
         PackedElement element = field(source);
         if (element != null && element.length() != expected) {
-            throw new InvalidFieldException("Could not add vector with blob size " + element.length() + " (expected size " + expected + ")");
+            throw new InvalidFieldException("Could not add vector with blob size " + element.length() + " (expected size "
+                    + expected + ")");
         }
         return element;
     }

@@ -91,8 +91,8 @@ final class KeyUpdates {
     /**
      * Reads a key again after it has changed. If there is no memory, the index keeps the former document of the key.
      *
-     * @return false if the key has long texts, which need more steps. The caller then calls again, or first {@link #startAgain} if the key has
-     *     changed
+     * @return false if the key has long texts, which need more steps. The caller then calls again, or first {@link #startAgain} if the key
+     *     has changed
      */
     boolean updateInSteps(String key, long nowMs) {
         LongDocument texts = longTexts != null && key.equals(longKey) ? longTexts : null;

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The key that has changed last. Which of its fields have changed is only known after the change, so it waits here until another key changes. */
+/**
+ * The key that has changed last. Which of its fields have changed is only known after the change, so it waits here until another key
+ * changes.
+ */
 final class LatestChange {
 
     private FullReads fullReads = FullReads.of(List.of());

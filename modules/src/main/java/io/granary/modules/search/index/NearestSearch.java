@@ -9,11 +9,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A search for the nearest vectors in short steps. First it finds the documents of the filter. Then it estimates their distances, or lets the graph
- * do it. If the estimates are not exact, it then measures the documents that may be nearest, in the order of their estimates.
+ * A search for the nearest vectors in short steps. First it finds the documents of the filter. Then it estimates their distances, or lets
+ * the graph do it. If the estimates are not exact, it then measures the documents that may be nearest, in the order of their estimates.
  *
- * <p>Keys may change between two steps. If one of the results is then no longer in the index, the search begins again, because another document
- * may take its place.
+ * <p>Keys may change between two steps. If one of the results is then no longer in the index, the search begins again, because another
+ * document may take its place.
  */
 public final class NearestSearch implements SteppedSearch {
 

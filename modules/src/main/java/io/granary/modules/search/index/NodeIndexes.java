@@ -25,14 +25,17 @@ import org.jspecify.annotations.Nullable;
  * The search indexes of a cluster on one node. Each of them has the keys of all slots that are stored here, also of slots that the node is
  * importing; a search names the slots that count.
  *
- * <p>One thread at a time uses this class. It takes the lock of a slot only while it reads a key. Writers on other threads note their keys: the
- * listener of {@link io.granary.slots.keyspace.KeyEvents} runs with the lock of their slot, so it must not wait for the thread of the searches.
+ * <p>One thread at a time uses this class. It takes the lock of a slot only while it reads a key. Writers on other threads note their keys:
+ * the listener of {@link io.granary.slots.keyspace.KeyEvents} runs with the lock of their slot, so it must not wait for the thread of the
+ * searches.
  */
 public final class NodeIndexes implements AutoCloseable {
 
     private static final int DATABASE = 0;
 
-    /** Beyond this number of notes, writers note nothing, and the indexes are made again. So the notes of a bulk load do not fill the heap. */
+    /**
+     * Beyond this number of notes, writers note nothing, and the indexes are made again. So the notes of a bulk load do not fill the heap.
+     */
     private static final int NOTES_MAX = 200_000;
     private static final long NOTES_BYTES_MAX = 16 << 20;
 

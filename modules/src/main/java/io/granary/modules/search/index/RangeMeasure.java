@@ -5,8 +5,8 @@ import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.Scores;
 
 /**
- * Measures the vectors of a VECTOR_RANGE in short steps. Keys may change between two steps: the present vector of a key then counts for the document
- * that was found.
+ * Measures the vectors of a VECTOR_RANGE in short steps. Keys may change between two steps: the present vector of a key then counts for the
+ * document that was found.
  */
 final class RangeMeasure {
 

@@ -11,8 +11,8 @@ import io.granary.modules.search.text.Scoring;
 import java.util.stream.IntStream;
 
 /**
- * The scores of a result. They are the sum over the parts of the query that a document matches: in {@code (a b) | c}, a document with {@code
- * a} and {@code c} has only the score of {@code c}.
+ * The scores of a result. They are the sum over the parts of the query that a document matches: in {@code (a b) | c}, a document with
+ * {@code a} and {@code c} has only the score of {@code c}.
  */
 final class Relevance {
 

@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees what indexes keep of documents that are gone, when there are many of them. So former documents take little memory, and do not cause the
- * eviction of present keys. One index at a time is swept.
+ * Frees what indexes keep of documents that are gone, when there are many of them. So former documents take little memory, and do not cause
+ * the eviction of present keys. One index at a time is swept.
  */
 final class Sweeps {
 

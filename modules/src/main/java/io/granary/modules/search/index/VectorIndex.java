@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The index of a VECTOR field. With HNSW it keeps only a byte for each component, and reads the exact vectors of the best documents again. */
+/**
+ * The index of a VECTOR field. With HNSW it keeps only a byte for each component, and reads the exact vectors of the best documents again.
+ */
 final class VectorIndex implements FieldIndex<List<double[]>> {
 
     private final Source source;

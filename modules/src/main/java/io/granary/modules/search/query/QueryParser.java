@@ -17,8 +17,9 @@ import java.util.function.Supplier;
  * primary    = "(" either ")" | "@" field | "ismissing(@" name ")" | words
  * </pre>
  *
- * Dialect 1 has no KNN and no parameters. There words that follow each other belong together first, then a field, a minus or a tilde applies
- * to them, and {@code |} binds closer than a space: {@code a b | "c" d} means {@code ((a b) | "c") d}. The other dialects do not differ.
+ * Dialect 1 has no KNN and no parameters. There words that follow each other belong together first, then a field, a minus or a tilde
+ * applies to them, and {@code |} binds closer than a space: {@code a b | "c" d} means {@code ((a b) | "c") d}. The other dialects do not
+ * differ.
  *
  * <p>The parser drops stop words outside quotes, as Redis does. So {@code to be} is an empty query, which finds nothing.
  */

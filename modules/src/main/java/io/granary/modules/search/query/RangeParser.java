@@ -78,6 +78,7 @@ final class RangeParser {
         } else if (!(radius > 0)) {
             throw new CommandException("Invalid GeoFilter radius");
         }
-        return new Query.GeoRadius(field, longitude, latitude, radius * GeoUnit.of(unit, () -> new CommandException("Invalid GeoFilter unit")).meters);
+        return new Query.GeoRadius(field, longitude, latitude,
+                radius * GeoUnit.of(unit, () -> new CommandException("Invalid GeoFilter unit")).meters);
     }
 }

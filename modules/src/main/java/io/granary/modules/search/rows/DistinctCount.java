@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The reducers COUNT_DISTINCT and COUNT_DISTINCTISH. They keep a hash of 64 bits for each value. The second one may be inexact in Redis; here it
- * has no reason to be.
+ * The reducers COUNT_DISTINCT and COUNT_DISTINCTISH. They keep a hash of 64 bits for each value. The second one may be inexact in Redis;
+ * here it has no reason to be.
  */
 final class DistinctCount implements Reducer {
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The steps of a request over several nodes. Each node runs {@code atNodes} on its documents, and one node runs {@code merged} on what the others
- * send:
+ * The steps of a request over several nodes. Each node runs {@code atNodes} on its documents, and one node runs {@code merged} on what the
+ * others send:
  * <ul>
  * <li>groups, if all reducers can be merged. For AVG, a node sends the sum and the number of rows;
  * <li>the first documents of an order, with the fields that the steps need;

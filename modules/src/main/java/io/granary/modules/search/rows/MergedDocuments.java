@@ -43,8 +43,8 @@ public final class MergedDocuments implements Documents {
      * @param unread the number of further documents that the nodes have read
      */
     public MergedDocuments(
-            List<Merged> rows, List<String> computed, NeededFields needed, boolean hashes, Predicate<String> known, Predicate<String> sortable,
-            long unread) {
+            List<Merged> rows, List<String> computed, NeededFields needed, boolean hashes, Predicate<String> known,
+            Predicate<String> sortable, long unread) {
         this.rows = rows;
         this.computed = computed;
         this.hashes = hashes;

@@ -10,8 +10,8 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The step SORTBY. It reads all rows and keeps only the first ones of their new order. Rows without a value come last. Of equal rows, the earlier
- * one comes first; with DESC, the later one.
+ * The step SORTBY. It reads all rows and keeps only the first ones of their new order. Rows without a value come last. Of equal rows, the
+ * earlier one comes first; with DESC, the later one.
  */
 final class Sorting implements Rows {
 

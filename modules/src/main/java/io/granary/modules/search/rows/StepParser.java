@@ -57,7 +57,8 @@ public final class StepParser {
         while (words.take("REDUCE")) {
             String function = words.take("REDUCE", "a function").toUpperCase(Locale.ROOT);
             List<String> arguments = words.list(function);
-            reductions.add(new Reduction(function, arguments, words.take("AS") ? words.take("AS", "a name") : generated(function, arguments)));
+            reductions.add(new Reduction(function, arguments, words.take("AS")
+                    ? words.take("AS", "a name") : generated(function, arguments)));
         }
         return reductions;
     }

@@ -46,9 +46,9 @@ public record Definition(
     }
 
     public static final Set<String> LANGUAGES = Set.of(
-            "arabic", "armenian", "basque", "catalan", "chinese", "danish", "dutch", "english", "finnish", "french", "german", "greek", "hindi",
-            "hungarian", "indonesian", "irish", "italian", "lithuanian", "nepali", "norwegian", "portuguese", "romanian", "russian", "serbian",
-            "spanish", "swedish", "tamil", "turkish", "yiddish");
+            "arabic", "armenian", "basque", "catalan", "chinese", "danish", "dutch", "english", "finnish", "french", "german",
+            "greek", "hindi", "hungarian", "indonesian", "irish", "italian", "lithuanian", "nepali", "norwegian", "portuguese", "romanian",
+            "russian", "serbian", "spanish", "swedish", "tamil", "turkish", "yiddish");
 
     private static final int FIELDS_MAX = 1024;
     private static final int TEXT_FIELDS_MAX = 128;
@@ -208,7 +208,8 @@ public record Definition(
     /** Whether all keys that the index can have lie in the slot to which its name belongs: they have the same {@code {tag}}. */
     public boolean isOfOneSlot() {
         int slot = Slot.of(name.getBytes(StandardCharsets.ISO_8859_1));
-        return hasTag(name) && prefixes.stream().allMatch(prefix -> hasTag(prefix) && Slot.of(prefix.getBytes(StandardCharsets.ISO_8859_1)) == slot);
+        return hasTag(name) && prefixes.stream().allMatch(prefix -> hasTag(prefix)
+                && Slot.of(prefix.getBytes(StandardCharsets.ISO_8859_1)) == slot);
     }
 
     /** Whether a name has a {@code {tag}}, which alone decides on its slot. */

@@ -72,7 +72,8 @@ public record VectorForm(
             .orElseThrow(() -> new CommandException("Bad arguments for vector similarity algorithm: " + name + " is not supported"));
         Words options = new Words(words.list("vector similarity number of parameters"));
         if (options.left() % 2 != 0) {
-            throw new CommandException("Bad number of arguments for vector similarity index: got " + options.left() + " but expected even number");
+            throw new CommandException("Bad number of arguments for vector similarity index: got " + options.left()
+                    + " but expected even number");
         }
         @Nullable Component component = null;
         @Nullable Metric metric = null;

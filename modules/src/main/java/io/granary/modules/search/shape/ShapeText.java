@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads shapes in the form WKT: {@code POINT(2 3)} and {@code POLYGON((0 0, 0 9, 9 9, 0 0), (1 1, 1 2, 2 2, 1 1))}, where the second ring is a hole. */
+/**
+ * Reads shapes in the form WKT: {@code POINT(2 3)} and {@code POLYGON((0 0, 0 9, 9 9, 0 0), (1 1, 1 2, 2 2, 1 1))}, where the second ring
+ * is a hole.
+ */
 final class ShapeText {
 
     private final String text;

@@ -2,7 +2,10 @@ package io.granary.modules.search.storage;
 
 import java.util.Arrays;
 
-/** The documents with the lowest numbers, such as distances. Equal numbers have the order of the documents. It takes any number of candidates. */
+/**
+ * The documents with the lowest numbers, such as distances. Equal numbers have the order of the documents. It takes any number of
+ * candidates.
+ */
 public final class BestDocuments {
 
     private static final int FIRST_ROOM = 16;

@@ -3,7 +3,8 @@ package io.granary.modules.search.storage;
 import java.util.Arrays;
 
 /**
- * An array outside the heap, of entries with a fixed number of bytes. It grows by parts, so an entry keeps its address. New entries are zero.
+ * An array outside the heap, of entries with a fixed number of bytes. It grows by parts, so an entry keeps its address. New entries are
+ * zero.
  */
 public final class Column {
 

@@ -11,9 +11,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry with a fixed number of bytes for each document, outside the heap. New entries are zero. An entry keeps its address until a {@link Sweep}.
+ * An entry with a fixed number of bytes for each document, outside the heap. New entries are zero. An entry keeps its address until a
+ * {@link Sweep}.
  *
- * <p>Each part has the entries of 512 documents. When many of these are gone, the part is replaced by a thinned one with the entries of the others:
+ * <p>Each part has the entries of 512 documents. When many of these are gone, the part is replaced by a thinned one with the entries of the
+ * others:
  *
  * <pre>
  * thinned part   for each 64 documents: a bit for each one with an entry 8 | number of entries before 8
@@ -118,7 +120,9 @@ public final class DocumentColumn {
         sweep(sweep, null);
     }
 
-    /** @param freeing gets the address of the entry of each document that is gone. It sets the entry to zero, because it may get it again */
+    /**
+     * @param freeing gets the address of the entry of each document that is gone. It sets the entry to zero, because it may get it again
+     */
     public void sweep(Sweep sweep, @Nullable LongConsumer freeing) {
         int[] next = new int[1];
         // new documents still come to the last part

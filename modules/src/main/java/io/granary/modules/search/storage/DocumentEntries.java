@@ -6,8 +6,8 @@ import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Entries with a fixed number of bytes, of which a document may have several. They are in the order of the documents. A {@link Sweep} moves them up to
- * the places of those that are gone. Meanwhile, some of them are there twice.
+ * Entries with a fixed number of bytes, of which a document may have several. They are in the order of the documents. A {@link Sweep} moves
+ * them up to the places of those that are gone. Meanwhile, some of them are there twice.
  *
  * <pre>
  * entry   document 4 | data of the caller

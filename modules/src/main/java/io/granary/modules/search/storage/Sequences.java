@@ -6,8 +6,8 @@ import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Sequences of bytes outside the heap that grow at their end, such as the documents with one word. A sequence is known by its address, and 0
- * is the empty one. It moves when it grows, so the caller keeps the address that {@link #append} returns.
+ * Sequences of bytes outside the heap that grow at their end, such as the documents with one word. A sequence is known by its address, and
+ * 0 is the empty one. It moves when it grows, so the caller keeps the address that {@link #append} returns.
  *
  * <pre>
  * cell   bytes in use 4 | size of the cell 4 | bytes

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A suggestion that FT.SUGGET returns. In the hash, the text is the field, and the value is the score, followed by a space and the payload if
- * there is one.
+ * A suggestion that FT.SUGGET returns. In the hash, the text is the field, and the value is the score, followed by a space and the payload
+ * if there is one.
  *
  * @param score how well the suggestion fits, not the score in the hash
  */

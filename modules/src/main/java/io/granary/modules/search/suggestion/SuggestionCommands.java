@@ -23,8 +23,8 @@ import java.lang.foreign.ValueLayout;
 import java.util.List;
 
 /**
- * FT.SUGADD and its relatives: texts that complete what a user types. Redis has a type of its own for them. Here they are the fields of a hash,
- * so replicas, files and moves of slots need to know nothing of them. See {@link Suggestion} for the value of a field.
+ * FT.SUGADD and its relatives: texts that complete what a user types. Redis has a type of its own for them. Here they are the fields of a
+ * hash, so replicas, files and moves of slots need to know nothing of them. See {@link Suggestion} for the value of a field.
  */
 public final class SuggestionCommands {
 
@@ -35,7 +35,8 @@ public final class SuggestionCommands {
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE),
         Command.of("FT.SUGGET", "key prefix [FUZZY] [WITHSCORES] [WITHPAYLOADS] [MAX max:integer]", SuggestionCommands::get)
-                .doc("1.0.0", "O(N) where N is the number of suggestions in the key.", "Returns the best suggestions that begin with a text.")
+                .doc("1.0.0", "O(N) where N is the number of suggestions in the key.",
+                        "Returns the best suggestions that begin with a text.")
                 .flags(READONLY)
                 .keys(RO, ACCESS),
         Command.of("FT.SUGDEL", "key string", SuggestionCommands::delete)

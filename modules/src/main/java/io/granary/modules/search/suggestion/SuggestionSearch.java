@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.PriorityQueue;
 
-/** Finds the best suggestions that begin with what a user has typed, in any case. With FUZZY, one letter may be wrong, missing or too many. */
+/**
+ * Finds the best suggestions that begin with what a user has typed, in any case. With FUZZY, one letter may be wrong, missing or too many.
+ */
 final class SuggestionSearch {
 
     /** The score of a suggestion that is equal to the typed text, as in Redis. */
@@ -70,6 +72,7 @@ final class SuggestionSearch {
             same++;
         }
         String rest = typed.substring(Math.min(typed.length(), same + 1));
-        return candidate.startsWith(rest, same + 1) || candidate.startsWith(rest, same) || candidate.startsWith(typed.substring(same), same + 1);
+        return candidate.startsWith(rest, same + 1) || candidate.startsWith(rest, same)
+                || candidate.startsWith(typed.substring(same), same + 1);
     }
 }

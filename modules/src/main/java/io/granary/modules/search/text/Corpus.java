@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How often the words and tags of a query stand in the documents of an index. If the documents lie on several nodes, each node first tells its own
- * numbers. With their sum, all of them compute the same scores as a single node would.
+ * How often the words and tags of a query stand in the documents of an index. If the documents lie on several nodes, each node first tells
+ * its own numbers. With their sum, all of them compute the same scores as a single node would.
  */
 public final class Corpus {
 

@@ -9,8 +9,8 @@ import io.granary.modules.search.storage.Sweep;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number of words in each document, and how often it has its most frequent word. Both count each word with the weight of its field. They
- * are stored as {@code float}s.
+ * The number of words in each document, and how often it has its most frequent word. Both count each word with the weight of its field.
+ * They are stored as {@code float}s.
  */
 final class DocumentLengths {
 

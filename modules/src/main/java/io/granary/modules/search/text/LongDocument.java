@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds long texts to an index in short steps. First their words become known, then they are sorted, and then each word gets the document. The
- * index must not get another document between {@link #add} and the end.
+ * Adds long texts to an index in short steps. First their words become known, then they are sorted, and then each word gets the document.
+ * The index must not get another document between {@link #add} and the end.
  */
 public final class LongDocument {
 

@@ -5,8 +5,8 @@ import io.granary.modules.search.storage.DocumentSet;
 import java.util.stream.Stream;
 
 /**
- * Finds the documents in which words stand near each other. It goes from one document with all words to the next, and compares the places of
- * the words there.
+ * Finds the documents in which words stand near each other. It goes from one document with all words to the next, and compares the places
+ * of the words there.
  */
 final class PhraseSearch {
     /** So often a word moves in one step. */
@@ -41,8 +41,8 @@ final class PhraseSearch {
     }
 
     /**
-     * Takes a step. Returns whether the search is complete. Each word in turn moves to the first document that is not before that of the others,
-     * until all of them are at the same document.
+     * Takes a step. Returns whether the search is complete. Each word in turn moves to the first document that is not before that of the
+     * others, until all of them are at the same document.
      */
     boolean step() {
         for (PhraseWord word : words) {
@@ -67,8 +67,8 @@ final class PhraseSearch {
     }
 
     /**
-     * Looks for the words in a stretch of the text that is short enough. If the first of the chosen places and the last one are too far apart,
-     * the word at the first place moves on to its next place.
+     * Looks for the words in a stretch of the text that is short enough. If the first of the chosen places and the last one are too far
+     * apart, the word at the first place moves on to its next place.
      */
     private boolean isNear(int document) {
         for (PhraseWord word : words) {

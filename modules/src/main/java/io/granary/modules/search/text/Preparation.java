@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Finds the documents of the words and phrases of a query in short steps, between which other commands may run. Postings only grow at their end,
- * and lose documents that were gone before. So the result is right for all documents that the index had at the beginning.
+ * Finds the documents of the words and phrases of a query in short steps, between which other commands may run. Postings only grow at their
+ * end, and lose documents that were gone before. So the result is right for all documents that the index had at the beginning.
  */
 public final class Preparation {
 

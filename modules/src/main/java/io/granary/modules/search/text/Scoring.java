@@ -196,7 +196,10 @@ public final class Scoring {
         }
     }
 
-    /** Takes a step of the work for the parts that were added. Other commands may run between two steps. Returns whether the scores are complete. */
+    /**
+     * Takes a step of the work for the parts that were added. Other commands may run between two steps. Returns whether the scores are
+     * complete.
+     */
     public boolean step() {
         BooleanSupplier first = work.peekFirst();
         if (first != null && first.getAsBoolean()) {

@@ -8,8 +8,8 @@ import io.granary.modules.search.storage.IndexMemory;
 import java.util.stream.IntStream;
 
 /**
- * The words of one language by their stems. The words with the same stem form a list, in which each one has the number of the next. So each word
- * needs its stem only once, and no postings for it.
+ * The words of one language by their stems. The words with the same stem form a list, in which each one has the number of the next. So each
+ * word needs its stem only once, and no postings for it.
  *
  * <pre>
  * data of a stem    first word + 1 4

@@ -10,8 +10,8 @@ public final class StopWords implements Predicate<String> {
 
     /** The words of an index without the option STOPWORDS. */
     public static final StopWords DEFAULT = new StopWords(Set.of("a", "is", "the", "an", "and", "are", "as", "at", "be", "but", "by", "for",
-            "if", "in", "into", "it", "no", "not", "of", "on", "or", "such", "that", "their", "then", "there", "these", "they", "this", "to",
-            "was", "will", "with"));
+            "if", "in", "into", "it", "no", "not", "of", "on", "or", "such", "that", "their", "then", "there", "these", "they",
+            "this", "to", "was", "will", "with"));
 
     private final Set<String> words;
 

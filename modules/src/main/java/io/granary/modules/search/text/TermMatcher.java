@@ -15,7 +15,8 @@ public interface TermMatcher {
 
     /** The numbers of the words in a dictionary that match. */
     default IntStream among(Dictionary words) {
-        return IntStream.range(0, words.end()).filter(each -> words.has(each) && matches(words.segment(), words.offset(each), words.length(each)));
+        return IntStream.range(0, words.end())
+                .filter(each -> words.has(each) && matches(words.segment(), words.offset(each), words.length(each)));
     }
 
     /** @param term with letters as those of the words */

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The search for the words of one query. It first finds documents, and then computes the scores of those that match the whole query. Meanwhile
- * it keeps for which words of the index each word of the query stands.
+ * The search for the words of one query. It first finds documents, and then computes the scores of those that match the whole query.
+ * Meanwhile it keeps for which words of the index each word of the query stands.
  */
 public final class TextSearch {
 
@@ -135,8 +135,8 @@ public final class TextSearch {
     // -- the words of the index
 
     /**
-     * The words that a word of the query stands for. As in Redis, "running" stands for the word itself, for all words with the stem "run" as if
-     * they were one word, and for "run". So a document with the word itself has a higher score than one with another form.
+     * The words that a word of the query stands for. As in Redis, "running" stands for the word itself, for all words with the stem "run"
+     * as if they were one word, and for "run". So a document with the word itself has a higher score than one with another form.
      */
     List<WordGroup> groups(Query.Word word) {
         return known.computeIfAbsent(word, this::findGroups);

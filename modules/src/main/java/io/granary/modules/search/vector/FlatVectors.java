@@ -16,7 +16,8 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /**
- * The vectors of a field without a graph. A search measures all that the filter selects. A sweep frees the places of removed ones for others.
+ * The vectors of a field without a graph. A search measures all that the filter selects. A sweep frees the places of removed ones for
+ * others.
  *
  * <p>For COSINE the vectors have the length 1, so that a distance takes one sum of products.
  *
@@ -132,7 +133,8 @@ public final class FlatVectors implements Vectors {
         @Override
         public double distance(int document) {
             double nearest = Double.NaN;
-            for (int vector = firsts.has(document) ? segment.get(INT, firsts.at(document)) : 0; vector != 0; vector = segment.get(INT, vectors.at(vector - 1))) {
+            for (int vector = firsts.has(document) ? segment.get(INT, firsts.at(document)) : 0; vector != 0;
+                    vector = segment.get(INT, vectors.at(vector - 1))) {
                 long at = vectors.at(vector - 1) + Integer.BYTES;
                 double distance = form.metric() == Metric.L2 ? squares(at) : 1 - products(at);
                 nearest = distance >= nearest ? nearest : distance;

@@ -21,14 +21,14 @@ import java.util.function.ToIntFunction;
 /**
  * The vectors of a field with HNSW. Each component takes a byte, so distances are not exact; the caller measures the best results again.
  *
- * <p><b>The graph follows later.</b> A new vector can be found at once, because a search measures all vectors that are not in the graph yet.
- * {@link #improve} links them one by one. So writers and searches never wait for the graph.
+ * <p><b>The graph follows later.</b> A new vector can be found at once, because a search measures all vectors that are not in the graph
+ * yet. {@link #improve} links them one by one. So writers and searches never wait for the graph.
  *
- * <p><b>The filter comes first.</b> If few documents match, the search measures each of them. Otherwise it follows the links until it has found
- * enough documents that match. If this takes longer than to measure all of them, it does that.
+ * <p><b>The filter comes first.</b> If few documents match, the search measures each of them. Otherwise it follows the links until it has
+ * found enough documents that match. If this takes longer than to measure all of them, it does that.
  *
- * <p><b>A new index takes over the graph.</b> While an index is being replaced, the new one has the vectors of the old one, under its own numbers of
- * documents. Only the old index changes them, and always before the new one.
+ * <p><b>A new index takes over the graph.</b> While an index is being replaced, the new one has the vectors of the old one, under its own
+ * numbers of documents. Only the old index changes them, and always before the new one.
  */
 public final class GraphVectors implements Vectors {
 
@@ -186,7 +186,8 @@ public final class GraphVectors implements Vectors {
 
     @Override
     public int writeLinks(int from, IntFunction<String> keyOfDocument, NativeBytes into) {
-        return vectors.write(Math.max(1, from), vector -> document(vector) < 0 ? null : keyOfDocument.apply(document(vector)), this::place, into);
+        return vectors.write(Math.max(1, from), vector -> document(vector) < 0 ? null : keyOfDocument.apply(document(vector)),
+                this::place, into);
     }
 
     /** The place of a vector among the first ones of its document, or -1. */

@@ -10,8 +10,8 @@ import io.granary.modules.vector.graph.Graph;
 /**
  * Makes a graph of vectors without links from {@link SavedLinks}, in steps between which vectors may come and go.
  *
- * <p>First it finds the vectors that are the same as in the file. Then each of them gets its links to the others. At last, links that do not go
- * both ways are removed. A vector that has lost most of its links gets none, and is linked later like a new one.
+ * <p>First it finds the vectors that are the same as in the file. Then each of them gets its links to the others. At last, links that do
+ * not go both ways are removed. A vector that has lost most of its links gets none, and is linked later like a new one.
  */
 final class Relinking {
 

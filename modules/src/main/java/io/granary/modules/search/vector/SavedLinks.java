@@ -122,7 +122,8 @@ public final class SavedLinks {
     /** The links in a file; null if it is damaged. The file must not change. */
     public static @Nullable SavedLinks read(MemorySegment file) {
         long end = file.byteSize() - 1 - Integer.BYTES;
-        if (end < Long.BYTES || file.get(LONG, 0) != MAGIC || file.get(BYTE, end) != END || file.get(INT, end + 1) != checksum(file, end + 1)) {
+        if (end < Long.BYTES || file.get(LONG, 0) != MAGIC || file.get(BYTE, end) != END
+                || file.get(INT, end + 1) != checksum(file, end + 1)) {
             return null;
         }
         SavedLinks read = new SavedLinks(file);

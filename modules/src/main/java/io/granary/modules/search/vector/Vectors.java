@@ -28,8 +28,8 @@ public interface Vectors {
     void sweep(Sweep sweep);
 
     /**
-     * Takes a step of the work that makes searches faster, in less than a millisecond. Searches need not wait for it. Returns whether there is
-     * more.
+     * Takes a step of the work that makes searches faster, in less than a millisecond. Searches need not wait for it. Returns whether there
+     * is more.
      */
     default boolean improve() {
         return false;

@@ -8,11 +8,12 @@ import java.lang.foreign.MemorySegment;
 /**
  * A vector whose components are bytes. The greatest absolute component is 127.
  *
- * <p>Most of the time of a search goes into the sum of products here. The compiler uses vector instructions for a sum of products of integers in
- * arrays, but not for bytes. So the loop takes four components of the element from each integer.
+ * <p>Most of the time of a search goes into the sum of products here. The compiler uses vector instructions for a sum of products of
+ * integers in arrays, but not for bytes. So the loop takes four components of the element from each integer.
  *
- * <p>The compiler lets such a loop take one step alone, and then {@link #STEPS_TOGETHER} steps at a time. It would also take the remaining steps
- * alone, which need as long as all others. So the arrays begin with a zero, and end with as many as are needed to have no remaining steps.
+ * <p>The compiler lets such a loop take one step alone, and then {@link #STEPS_TOGETHER} steps at a time. It would also take the remaining
+ * steps alone, which need as long as all others. So the arrays begin with a zero, and end with as many as are needed to have no remaining
+ * steps.
  */
 final class ByteProbe extends Probe {
 

@@ -38,7 +38,8 @@ record Effort(int candidates, int nearest, long idleMax, long followedMax) {
      * @param share the share of the elements that are of this kind, above 0
      */
     static Effort ofShare(int wanted, int candidates, double share, long followedMax) {
-        return new Effort(candidates, nearest(wanted, candidates), (long) (Math.max(candidates / IDLE_SHARE, IDLE_MIN) / share), followedMax);
+        return new Effort(candidates, nearest(wanted, candidates), (long) (Math.max(candidates / IDLE_SHARE, IDLE_MIN) / share),
+                followedMax);
     }
 
     /** For an element that needs neighbours. */

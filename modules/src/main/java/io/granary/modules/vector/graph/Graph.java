@@ -35,7 +35,9 @@ public final class Graph {
         editor.disconnect(number);
     }
 
-    /** Gives an element links that it had before, as far as it has room. {@link #completeLinks} follows when all elements have got theirs. */
+    /**
+     * Gives an element links that it had before, as far as it has room. {@link #completeLinks} follows when all elements have got theirs.
+     */
     public void restoreLinks(int number, int layer, int[] others, int count) {
         MemorySegment memory = elements.memory();
         long at = links.at(elements.element(number), layer);

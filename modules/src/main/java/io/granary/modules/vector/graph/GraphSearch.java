@@ -34,8 +34,8 @@ public final class GraphSearch {
     private static final int CACHE_LINE = 64;
 
     /**
-     * The processor itself reads the rest of longer vectors ahead. Touching only a part of a shorter one disturbs it: with four of seven lines, a
-     * search takes 1.4 times as long.
+     * The processor itself reads the rest of longer vectors ahead. Touching only a part of a shorter one disturbs it: with four of seven
+     * lines, a search takes 1.4 times as long.
      */
     private static final int READ_AHEAD_MAX = 16 * CACHE_LINE;
 

@@ -153,7 +153,8 @@ class IndexesTest {
             }
         }
         assertThat(least).as("keys that fit into the memory of %d", keys).isGreaterThan(keys * 85L / 100);
-        assertThat(server.ask("FT.SEARCH i words LIMIT 0 0").items().getFirst().text()).isEqualTo(Long.toString(server.keyspace().size(0) - 1));
+        assertThat(server.ask("FT.SEARCH i words LIMIT 0 0").items().getFirst().text())
+                .isEqualTo(Long.toString(server.keyspace().size(0) - 1));
     }
 
     private void write(int from, int to) {

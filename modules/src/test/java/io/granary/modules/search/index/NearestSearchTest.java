@@ -49,8 +49,8 @@ class NearestSearchTest {
                 // until the index has all keys
             }
             Index index = Objects.requireNonNull(indexes.find("i"));
-            ParsedQuery query = QueryParser.parse("@t:{x}=>[KNN 4 @v $v]", Map.of("v", new String(vector(0), StandardCharsets.ISO_8859_1)), 2,
-                    WordOptions.of(index.stopWords()));
+            ParsedQuery query = QueryParser.parse("@t:{x}=>[KNN 4 @v $v]",
+                    Map.of("v", new String(vector(0), StandardCharsets.ISO_8859_1)), 2, WordOptions.of(index.stopWords()));
             NearestSearch search = Objects.requireNonNull(index.findNearest(query, index.alive(), null));
             int steps = 0;
             while (!search.step()) {

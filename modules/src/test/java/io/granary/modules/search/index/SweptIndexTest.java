@@ -26,14 +26,16 @@ class SweptIndexTest {
     private static final Map<String, String> INDEXES = new TreeMap<>(Map.of(
             "hashes", "PREFIX 1 h: SCHEMA t TAG INDEXMISSING w TEXT n NUMERIC g GEO s GEOSHAPE FLAT "
                     + "f VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
-            "documents", "ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC $.t[*] AS t TAG $.f AS f VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2"));
+            "documents", "ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC $.t[*] AS t TAG $.f AS f VECTOR FLAT 6 TYPE FLOAT32 DIM 1 "
+                    + "DISTANCE_METRIC L2"));
 
     private static final Map<String, List<String>> QUESTIONS = Map.of(
-            "hashes", List.of("* SORTBY n RETURN 2 n t", "@t:{red} NOCONTENT", "@t:{t1*} NOCONTENT", "w7 WITHSCORES NOCONTENT", "w1* NOCONTENT",
-                    "run WITHSCORES NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "ismissing(@t) NOCONTENT", "\"@g:[3 3 600 km]\" NOCONTENT",
-                    "\"@s:[WITHIN $p]\" NOCONTENT PARAMS 2 p \"POLYGON((0 0,0 5,5 5,5 0,0 0))\" DIALECT 3",
+            "hashes", List.of("* SORTBY n RETURN 2 n t", "@t:{red} NOCONTENT", "@t:{t1*} NOCONTENT", "w7 WITHSCORES NOCONTENT",
+                    "w1* NOCONTENT", "run WITHSCORES NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "ismissing(@t) NOCONTENT",
+                    "\"@g:[3 3 600 km]\" NOCONTENT", "\"@s:[WITHIN $p]\" NOCONTENT PARAMS 2 p \"POLYGON((0 0,0 5,5 5,5 0,0 0))\" DIALECT 3",
                     "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa", "\"*=>[KNN 200 @v $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"),
-            "documents", List.of("@t:{red} NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "\"@n:[20 29]\" NOCONTENT", "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"));
+            "documents", List.of("@t:{red} NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "\"@n:[20 29]\" NOCONTENT",
+                    "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"));
 
     static long[] seeds() {
         return Seeds.of(1, 10);
@@ -108,7 +110,8 @@ class SweptIndexTest {
     private static List<Map<String, String>> answers(InProcess server, String questions, String name) {
         List<Map<String, String>> answers = new ArrayList<>();
         for (String question : QUESTIONS.get(questions)) {
-            Frame reply = server.ask("FT.SEARCH " + name + " " + question + " LIMIT 0 1000" + (question.contains("DIALECT") ? "" : " DIALECT 2"));
+            Frame reply = server.ask("FT.SEARCH " + name + " " + question + " LIMIT 0 1000"
+                    + (question.contains("DIALECT") ? "" : " DIALECT 2"));
             assertThat(reply.isError()).as("%s: %s", question, reply).isFalse();
             Map<String, String> rows = new TreeMap<>();
             String key = "";

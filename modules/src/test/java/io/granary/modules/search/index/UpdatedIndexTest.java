@@ -32,8 +32,9 @@ class UpdatedIndexTest {
             "documents", "ON JSON PREFIX 1 d: SCHEMA $.n AS n NUMERIC $.t AS t TAG"));
 
     private static final List<String> QUESTIONS = List.of(
-            "* SORTBY n WITHSCORES RETURN 2 n t", "\"@n:[0 4]\" SORTBY n NOCONTENT", "@t:{red} NOCONTENT", "@t:running WITHSCORES NOCONTENT",
-            "@name:{3} NOCONTENT", "ismissing(@n) NOCONTENT", "\"@m:[3 9]\" NOCONTENT", "\"-@m:[3 9]\" NOCONTENT");
+            "* SORTBY n WITHSCORES RETURN 2 n t", "\"@n:[0 4]\" SORTBY n NOCONTENT", "@t:{red} NOCONTENT",
+            "@t:running WITHSCORES NOCONTENT", "@name:{3} NOCONTENT", "ismissing(@n) NOCONTENT", "\"@m:[3 9]\" NOCONTENT",
+            "\"-@m:[3 9]\" NOCONTENT");
 
     static long[] seeds() {
         return Seeds.of(5, 100);

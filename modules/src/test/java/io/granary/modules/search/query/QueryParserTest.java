@@ -290,8 +290,9 @@ class QueryParserTest {
     void anyTextIsAQueryOrHasAnError() {
         long seed = Seeds.first();
         Random random = new Random(seed);
-        List<String> pieces = List.of("a", "the", "1", "-", "~", "(", ")", "|", "*", "@t", ":", "{", "}", "[", "]", "\"", "%", "$p", "=>", "w'", "'",
-                ";", ",", "\\", " ", "KNN", "VECTOR_RANGE", "$weight", "ismissing(", "==", ">=", "inf", "km", "\u00C3", "\0");
+        List<String> pieces = List.of("a", "the", "1", "-", "~", "(", ")", "|", "*", "@t", ":", "{", "}", "[", "]", "\"", "%", "$p",
+                "=>", "w'", "'", ";", ",", "\\", " ", "KNN", "VECTOR_RANGE", "$weight", "ismissing(", "==", ">=", "inf", "km",
+                "\u00C3", "\0");
         int valid = 0;
         for (int i = 0; i < 100_000; i++) {
             StringBuilder query = new StringBuilder();

@@ -104,7 +104,8 @@ class AggregationTest {
         "LIMIT 0 0 ~ [6]",
         // GROUPBY
         "GROUPBY 1 @kind REDUCE COUNT 0 AS n REDUCE SUM 1 @price AS s ~ [2 [kind fruit n 3 s 8] [kind tool n 3 s 110]]",
-        "GROUPBY 1 @price REDUCE COUNT 0 SORTBY 2 @price DESC MAX 2 ~ [5 [price 90 __generated_aliascount 1] [price 20 __generated_aliascount 1]]",
+        "GROUPBY 1 @price REDUCE COUNT 0 SORTBY 2 @price DESC MAX 2 ~ [5 [price 90 __generated_aliascount 1] [price 20 "
+                + "__generated_aliascount 1]]",
         "FILTER @kind=='tool' GROUPBY 1 @price ~ [3 [price 20] [price null] [price 90]]",
         "GROUPBY 0 REDUCE MIN 1 @price AS l REDUCE MAX 1 @price AS h REDUCE AVG 1 @price AS a ~ [1 [l 2 h 90 a 19.6666666667]]",
         "GROUPBY 0 REDUCE STDDEV 1 @price AS s REDUCE QUANTILE 2 @price 0.5 AS m ~ [1 [s 37.8721533584 m 3]]",
@@ -155,7 +156,8 @@ class AggregationTest {
         String rows = ask(Shop.ofSize(20_000), "LOAD 1 @name");
         assertThat(rows).startsWith("[1 [name n0] [name n1] ").endsWith(" [name n19999]]");
         assertThat(rows.split("name")).hasSize(20_001);
-        assertThat(ask(Shop.ofSize(20_000), "SORTBY 1 @price MAX 2 LOAD 1 @name")).isEqualTo("[20000 [price 1 name n19999] [price 2 name n19998]]");
+        assertThat(ask(Shop.ofSize(20_000), "SORTBY 1 @price MAX 2 LOAD 1 @name"))
+                .isEqualTo("[20000 [price 1 name n19999] [price 2 name n19998]]");
         assertThat(ask(Shop.ofSize(20_000), "GROUPBY 1 @kind REDUCE COUNT 0 AS n LIMIT 9 1")).isEqualTo("[10 [kind 9 n 2000]]");
     }
 

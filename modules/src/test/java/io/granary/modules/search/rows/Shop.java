@@ -77,7 +77,8 @@ final class Shop implements Documents {
 
     @Override
     public Value sortKey(int document, String name) {
-        return field(document, name) instanceof Value.Text(String text) ? Value.of(text.toLowerCase(java.util.Locale.ROOT)) : field(document, name);
+        return field(document, name) instanceof Value.Text(String text)
+                ? Value.of(text.toLowerCase(java.util.Locale.ROOT)) : field(document, name);
     }
 
     @Override

@@ -46,7 +46,8 @@ class ShapeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "POINT", "POINT(1)", "POINT(1 2, 3 4)", "POINT(1 x)", "POLYGON(1 1, 2 2, 3 3)", "POLYGON((1 1, 2 2))", "CIRCLE(1 1)",
+    @ValueSource(strings = {"", "POINT", "POINT(1)", "POINT(1 2, 3 4)", "POINT(1 x)", "POLYGON(1 1, 2 2, 3 3)", "POLYGON((1 1, 2 2))",
+            "CIRCLE(1 1)",
         "POLYGON((1 1, 2 2, 3 1)", "POINT(1 2) x", "POINT(1e999 2)"})
     void anInvalidTextIsNoShape(String text) {
         assertThat(Shape.parse(text)).isNull();
@@ -82,7 +83,8 @@ class ShapeTest {
                 outside |= inOne && !point.isWithin(other);
             }
         }
-        String what = "seed " + seed + ": " + java.util.Arrays.toString(one.rings().getFirst()) + java.util.Arrays.toString(other.rings().getFirst());
+        String what = "seed " + seed + ": " + java.util.Arrays.toString(one.rings().getFirst())
+                + java.util.Arrays.toString(other.rings().getFirst());
         assertThat(one.intersects(other)).as(what).isEqualTo(other.intersects(one));
         if (common) {
             assertThat(one.intersects(other)).as(what).isTrue();

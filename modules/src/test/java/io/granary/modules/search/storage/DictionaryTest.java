@@ -43,7 +43,8 @@ class DictionaryTest {
 
     @Test
     void removedNamesAreForgottenAndTheirNumbersUsedAgain() {
-        try (NativeMemory memory = NativeMemory.reserve(1 << 28, MemoryOptions.TEST); IndexMemory index = new IndexMemory(new Heap(memory))) {
+        try (NativeMemory memory = NativeMemory.reserve(1 << 28, MemoryOptions.TEST);
+                IndexMemory index = new IndexMemory(new Heap(memory))) {
             Dictionary names = new Dictionary(index, Long.BYTES);
             Map<String, Integer> expected = new HashMap<>();
             Random random = new Random(3);

@@ -21,10 +21,10 @@ class LanguagesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "danish, hundene, hund", "dutch, boeken, boek", "finnish, taloissa, talo", "french, continuellement, continuel", "german, häuser, haus",
-        "hungarian, házakban, ház", "italian, bambini, bambin", "norwegian, husene, hus", "portuguese, cidades, cidad",
-        "romanian, copiilor, cop", "russian, книги, книг", "spanish, canciones, cancion", "swedish, husen, hus", "turkish, evler, ev",
-        "tamil, words, words"
+        "danish, hundene, hund", "dutch, boeken, boek", "finnish, taloissa, talo", "french, continuellement, continuel",
+        "german, häuser, haus", "hungarian, házakban, ház", "italian, bambini, bambin", "norwegian, husene, hus",
+        "portuguese, cidades, cidad", "romanian, copiilor, cop", "russian, книги, книг", "spanish, canciones, cancion",
+        "swedish, husen, hus", "turkish, evler, ev", "tamil, words, words"
     })
     void wordsOfOtherLanguagesHaveStems(String language, String word, String stem) {
         assertEquals(stem, Letters.decoded(Languages.stemmer(language).stem(Letters.encoded(word))));

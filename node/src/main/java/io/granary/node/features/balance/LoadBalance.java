@@ -13,12 +13,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which slots should move so that all primaries have similar loads. The load of a slot is the processor time that its commands take.
+ * Decides which slots should move so that all primaries have similar loads. The load of a slot is the processor time that its commands
+ * take.
  *
- * <p>WHY IT SETTLES. A measurement of one minute says little, so each slot has a smoothed load. A move needs a primary that is a quarter above the
- * average. It gives away no more than it has above the average, and the receiver gets no more than it has below. So no move makes the receiver the
- * next donor, and the sum of the squares of all loads falls with each move. If the load itself changes, as between day and night, this
- * alone could send a slot there and back. So a slot that has moved stays for a week, even if an operator has moved it.
+ * <p>WHY IT SETTLES. A measurement of one minute says little, so each slot has a smoothed load. A move needs a primary that is a quarter
+ * above the average. It gives away no more than it has above the average, and the receiver gets no more than it has below. So no move makes
+ * the receiver the next donor, and the sum of the squares of all loads falls with each move. If the load itself changes, as between day and
+ * night, this alone could send a slot there and back. So a slot that has moved stays for a week, even if an operator has moved it.
  */
 final class LoadBalance {
 

@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the load of all slots while the directive is on, and orders the moves that {@link LoadBalance} chooses. All nodes watch the slots
- * move, so each of them can continue. Only the primary with the lowest ID measures and moves.
+ * Measures the load of all slots while the directive is on, and orders the moves that {@link LoadBalance} chooses. All nodes watch the
+ * slots move, so each of them can continue. Only the primary with the lowest ID measures and moves.
  */
 public final class LoadBalancer implements NodeFeature {
 

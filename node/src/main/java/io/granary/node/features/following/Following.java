@@ -96,7 +96,9 @@ public final class Following implements AutoCloseable {
         return shared;
     }
 
-    /** Adds a listener for changes of the plan, the epoch or the state. It is called on a thread that may wait, and must not change them. */
+    /**
+     * Adds a listener for changes of the plan, the epoch or the state. It is called on a thread that may wait, and must not change them.
+     */
     public synchronized void onChange(Consumer<FollowPlan> told) {
         listeners.add(told);
         FollowPlan latest = plan();
@@ -297,10 +299,12 @@ public final class Following implements AutoCloseable {
         }
         String other = plan.host() + ":" + plan.port();
         return switch (known.state()) {
-            case null -> plan.hasEnded() ? null : new CommandException("READONLY This " + (plan.standaloneServer() < 0 ? "cluster" : "server")
-                    + " follows " + other + ". Write there until 'granary take-over' has ended");
+            case null -> plan.hasEnded()
+                    ? null : new CommandException("READONLY This " + (plan.standaloneServer() < 0 ? "cluster" : "server")
+                            + " follows " + other + ". Write there until 'granary take-over' has ended");
             case ACTIVE -> null;
-            case UNCONFIRMED -> new CommandException("CLUSTERDOWN This site has restarted, and does not know yet whether " + other + " has taken over");
+            case UNCONFIRMED -> new CommandException("CLUSTERDOWN This site has restarted, and does not know yet whether " + other
+                    + " has taken over");
             case STANDBY -> new CommandException("READONLY This site is a standby. Write to " + other);
             case CLOSED -> new CommandException("READONLY This site is closed. Write to " + other);
         };
@@ -314,7 +318,8 @@ public final class Following implements AutoCloseable {
         }
         String other = plan.host() + ":" + plan.port();
         if (site != null) {
-            return "This site is " + Objects.requireNonNull(known.state()).text() + " in epoch " + site.epoch() + " of its pair with " + other;
+            return "This site is " + Objects.requireNonNull(known.state()).text() + " in epoch " + site.epoch()
+                    + " of its pair with " + other;
         }
         return switch (plan.phase()) {
             case PREPARING -> "Preparing to follow " + other + ": clients may not write here from now on";

@@ -79,7 +79,8 @@ public final class PlanChanges {
      * Lets clients write at all nodes. A node that does not answer learns it from the others.
      *
      * <p>This node waits until another owner of slots has ended the plan. If it is cut off, the others elect a new runner, which may let
-     * the upstream accept writes again. The end of the plan must not reach them afterwards, so the request names this node ({@link #endFor}).
+     * the upstream accept writes again. The end of the plan must not reach them afterwards, so the request names this node
+     * ({@link #endFor}).
      *
      * @return false if no other owner has answered, so that the plan is still in force here
      * @throws CommandException if an operator has stopped this plan

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * What the shared document says of this cluster as one site of a pair. The first site is active in even epochs, and the second one in odd
  * epochs. So two sites never claim the same epoch.
  *
- * <p>WHY THE HIGHER EPOCH WINS. A merge of documents keeps the entry with the later stamp, and a stamp comes from a clock. So each epoch has
- * entries of its own, and the highest of them counts:
+ * <p>WHY THE HIGHER EPOCH WINS. A merge of documents keeps the entry with the later stamp, and a stamp comes from a clock. So each epoch
+ * has entries of its own, and the highest of them counts:
  *
  * <pre>
  * pair                  the {@link Pair}; deleted when the pair ends
@@ -45,11 +45,13 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
         if (pair == null) {
             return null;
         }
-        long epoch = entries.entrySet().stream().filter(entry -> entry.getKey().startsWith(SITE + pair.id()) && entry.getKey().endsWith(EPOCH))
+        long epoch = entries.entrySet().stream()
+                .filter(entry -> entry.getKey().startsWith(SITE + pair.id()) && entry.getKey().endsWith(EPOCH))
                 .mapToLong(entry -> Long.parseLong(entry.getValue().getFirst())).max().orElse(0);
         List<String> loss = entries.get(name(pair, epoch, LOSS));
         List<String> follows = entries.get(name(pair, epoch, FOLLOWS));
-        return new Site(pair, epoch, loss == null ? null : Loss.parse(loss.getFirst()), follows == null ? 0 : Long.parseLong(follows.getFirst()),
+        return new Site(pair, epoch, loss == null ? null : Loss.parse(loss.getFirst()), follows == null
+                ? 0 : Long.parseLong(follows.getFirst()),
                 entries.getOrDefault(serversName(pair), List.of()));
     }
 

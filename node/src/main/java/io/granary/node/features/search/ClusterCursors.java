@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * FT.CURSOR for indexes over all slots. A cursor stays on the node that has made it. Its number begins with a <i>mark</i> of this node, so every node
- * finds it. Numbers have at most 52 bits, because clients in JavaScript know no longer ones.
+ * FT.CURSOR for indexes over all slots. A cursor stays on the node that has made it. Its number begins with a <i>mark</i> of this node, so
+ * every node finds it. Numbers have at most 52 bits, because clients in JavaScript know no longer ones.
  */
 final class ClusterCursors {
 
@@ -44,8 +44,8 @@ final class ClusterCursors {
     private final Clock clock;
 
     ClusterCursors(
-            Definitions definitions, MergedAggregations aggregations, Supplier<@Nullable ClusterView> view, Shards shards, LaterReplies replies,
-            Supplier<SplittableRandom> random, Clock clock) {
+            Definitions definitions, MergedAggregations aggregations, Supplier<@Nullable ClusterView> view, Shards shards,
+            LaterReplies replies, Supplier<SplittableRandom> random, Clock clock) {
         this.definitions = definitions;
         this.aggregations = aggregations;
         this.view = view;

@@ -33,8 +33,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers clients whose request concerns an index over all slots. For each request, a virtual thread asks the {@link Shards} and merges what they
- * have found, so no event loop waits.
+ * Answers clients whose request concerns an index over all slots. For each request, a virtual thread asks the {@link Shards} and merges
+ * what they have found, so no event loop waits.
  */
 final class ClusterSearch implements ClusterIndexes {
 
@@ -58,10 +58,10 @@ final class ClusterSearch implements ClusterIndexes {
 
     /** What commands reply if there is no such index. */
     private static final Map<String, String> REFUSALS = Map.ofEntries(
-            Map.entry("ft.dropindex", UNKNOWN_TO_DROP), Map.entry("ft.tagvals", UNKNOWN_TO_DROP), Map.entry("ft.spellcheck", UNKNOWN_TO_DROP),
-            Map.entry("ft.info", UNKNOWN), Map.entry("ft.alter", UNKNOWN), Map.entry("ft.synupdate", UNKNOWN), Map.entry("ft.syndump", UNKNOWN),
-            Map.entry("ft.aliasadd", UNKNOWN_OR_ALIAS), Map.entry("ft.aliasupdate", UNKNOWN_OR_ALIAS),
-            Map.entry("ft.aliasdel", "Alias does not exist"));
+            Map.entry("ft.dropindex", UNKNOWN_TO_DROP), Map.entry("ft.tagvals", UNKNOWN_TO_DROP),
+            Map.entry("ft.spellcheck", UNKNOWN_TO_DROP), Map.entry("ft.info", UNKNOWN), Map.entry("ft.alter", UNKNOWN),
+            Map.entry("ft.synupdate", UNKNOWN), Map.entry("ft.syndump", UNKNOWN), Map.entry("ft.aliasadd", UNKNOWN_OR_ALIAS),
+            Map.entry("ft.aliasupdate", UNKNOWN_OR_ALIAS), Map.entry("ft.aliasdel", "Alias does not exist"));
 
     private final Definitions definitions;
     private final Dictionaries dictionaries;

@@ -28,7 +28,9 @@ final class Dictionaries {
         this.shared = shared;
     }
 
-    /** Whether a request concerns a dictionary of the cluster. One whose name has a tag lies in a slot, beside the indexes with this tag. */
+    /**
+     * Whether a request concerns a dictionary of the cluster. One whose name has a tag lies in a slot, beside the indexes with this tag.
+     */
     static boolean concern(Request request) {
         return request.count() > 1 && !Definition.hasTag(ClusterSearch.text(request, 1));
     }

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes indexes over all slots with the option TEMPORARY, and their keys, after no client has used them for too long. The owner of the slot to
- * which the name of the index belongs does so. It asks all shards, because each of them knows other writes.
+ * Deletes indexes over all slots with the option TEMPORARY, and their keys, after no client has used them for too long. The owner of the
+ * slot to which the name of the index belongs does so. It asks all shards, because each of them knows other writes.
  */
 final class ForgottenIndexes {
 
@@ -40,8 +40,8 @@ final class ForgottenIndexes {
     private final Map<Definition, Long> earliestMs = new HashMap<>();
 
     ForgottenIndexes(
-            Definitions definitions, Supplier<List<Definition>> temporary, Supplier<@Nullable ClusterView> view, Shards shards, HeapShare share,
-            Clock clock, NodeThreads threads) {
+            Definitions definitions, Supplier<List<Definition>> temporary, Supplier<@Nullable ClusterView> view, Shards shards,
+            HeapShare share, Clock clock, NodeThreads threads) {
         this.definitions = definitions;
         this.temporary = temporary;
         this.view = view;

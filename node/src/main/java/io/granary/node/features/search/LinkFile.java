@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file beside the data with the links between the vectors of search indexes, so that a restart need not find them again. If it is missing,
- * damaged or too old, the node finds the links itself. A node that does not save its data does not write this file.
+ * A file beside the data with the links between the vectors of search indexes, so that a restart need not find them again. If it is
+ * missing, damaged or too old, the node finds the links itself. A node that does not save its data does not write this file.
  *
  * <p>A thread reads and writes it. It holds locks only while it copies some links.
  */
@@ -158,7 +158,8 @@ public final class LinkFile implements AutoCloseable {
                 replacement.commit();
             }
         } catch (IOException failure) {
-            log.warning(file + " cannot be written: " + DiskReason.of(failure) + ". After a restart, searches for vectors take longer for some time.");
+            log.warning(file + " cannot be written: " + DiskReason.of(failure)
+                    + ". After a restart, searches for vectors take longer for some time.");
         } catch (HeldLongException _) {
             // a script is busy; links that change later are saved then
         }

@@ -44,8 +44,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The indexes over all slots of this node. One search at a time uses them. Short searches run on the thread that asks for them, longer ones and the
- * work of idle time on a thread of their own. There is no such thread without an index.
+ * The indexes over all slots of this node. One search at a time uses them. Short searches run on the thread that asks for them, longer ones
+ * and the work of idle time on a thread of their own. There is no such thread without an index.
  */
 final class LocalSearches implements AutoCloseable {
 
@@ -179,8 +179,8 @@ final class LocalSearches implements AutoCloseable {
     // -- searches
 
     /**
-     * Searches in the slots of this node. A short search runs on the thread of the caller, which may be an event loop: to wake another thread costs
-     * more. The thread for searches runs the others, also those that come while a search runs.
+     * Searches in the slots of this node. A short search runs on the thread of the caller, which may be an event loop: to wake another
+     * thread costs more. The thread for searches runs the others, also those that come while a search runs.
      *
      * @param asked the slots that count
      * @param statistics for scores: see {@link NodeSearch#run}

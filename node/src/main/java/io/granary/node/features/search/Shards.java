@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks all shards of the cluster the same question. Each slot is asked for at its owner, and each reply names the slots that it covers. While
- * slots move, some are missing, and are asked for again at their new owners. So each key counts exactly once.
+ * Asks all shards of the cluster the same question. Each slot is asked for at its owner, and each reply names the slots that it covers.
+ * While slots move, some are missing, and are asked for again at their new owners. So each key counts exactly once.
  */
 final class Shards {
 
@@ -154,7 +154,8 @@ final class Shards {
     /** Asks a node for the keys that have moved there already, although their slots have not. */
     private Frame askTarget(String target, SlotQuestion wanted, ShardQuestion question) throws InterruptedException {
         ClusterView now = view.get();
-        NodeView node = now == null ? null : now.nodes().stream().filter(each -> each.id().toString().equals(target)).findFirst().orElse(null);
+        NodeView node = now == null
+                ? null : now.nodes().stream().filter(each -> each.id().toString().equals(target)).findFirst().orElse(null);
         if (now != null && node != null) {
             Part part;
             if (node.id().equals(now.myself().id())) {

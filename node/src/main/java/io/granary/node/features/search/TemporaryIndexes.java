@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the indexes with the option TEMPORARY, and their keys, after they were not used for too long. Only the primary does so, because it alone
- * knows the searches. After a failover, the time begins anew.
+ * Deletes the indexes with the option TEMPORARY, and their keys, after they were not used for too long. Only the primary does so, because
+ * it alone knows the searches. After a failover, the time begins anew.
  */
 final class TemporaryIndexes {
 

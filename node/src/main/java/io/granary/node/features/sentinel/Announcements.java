@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the events that a Sentinel publishes between one {@link Outlook} and the next. Clients listen to different ones: Jedis and ioredis to
- * {@code +switch-master}, and node-redis only to the others. The texts and their order are those of Redis 8.8.
+ * Finds the events that a Sentinel publishes between one {@link Outlook} and the next. Clients listen to different ones: Jedis and ioredis
+ * to {@code +switch-master}, and node-redis only to the others. The texts and their order are those of Redis 8.8.
  */
 final class Announcements {
 
@@ -54,7 +54,8 @@ final class Announcements {
             String channel = channel(sentinels.get(other.node().id()), other);
             if (channel != null) {
                 now.servers().forEach((name, server) -> changes.add(address -> List.of(new Event(
-                        channel, "sentinel " + other.node().id().hex() + " " + address.apply(other) + " @ " + name + " " + address.apply(server)))));
+                        channel, "sentinel " + other.node().id().hex() + " " + address.apply(other) + " @ " + name + " "
+                                + address.apply(server)))));
             }
         }
         sentinels = present;

@@ -108,7 +108,8 @@ final class PortDirectory {
 
     private int port(NodeView node, String directive, int index) {
         Map<String, String> ports = portsOf(node);
-        String[] words = (ports == null ? String.valueOf(configuration.rawValue(directive)) : ports.getOrDefault(directive, "0")).split(" ");
+        String[] words = (ports == null ? String.valueOf(configuration.rawValue(directive)) : ports.getOrDefault(directive, "0"))
+                .split(" ");
         return index < words.length && words[index].matches("\\d{1,5}") ? Integer.parseInt(words[index]) : 0;
     }
 
@@ -178,7 +179,8 @@ final class PortDirectory {
         if (peer.ports == null) {
             log.warning("The Sentinel cannot learn the ports of " + node.address() + ": " + reason);
             peer.problem = Problem.of(ProblemCode.SENTINEL_PORTS, Effect.AT_RISK,
-                    "cannot send the clients of its Sentinel port to " + node.address() + ", which does not tell its ports (" + reason + ")")
+                    "cannot send the clients of its Sentinel port to " + node.address() + ", which does not tell its ports ("
+                            + reason + ")")
                     .with(List.of(node.address()));
             peer.ports = Map.of();
         }

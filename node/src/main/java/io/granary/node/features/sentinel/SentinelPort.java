@@ -149,7 +149,8 @@ public final class SentinelPort implements NodeFeature {
             return;
         }
         if (!configuration.flag("cluster-enabled").value() || !has("standalone-port") && !has("standalone-tls-port")) {
-            throw new StartFailure("sentinel-port names the standalone servers of a cluster. It needs cluster-enabled and standalone-port.");
+            throw new StartFailure("sentinel-port names the standalone servers of a cluster. It needs cluster-enabled and "
+                    + "standalone-port.");
         }
         if (secured != 0 && !has("standalone-tls-port")) {
             throw new StartFailure("sentinel-tls-port needs standalone-tls-port.");

@@ -56,7 +56,8 @@ final class SentinelReplies {
         String subcommand = request.toText(1).toLowerCase(Locale.ROOT);
         int words = switch (subcommand) {
             case "masters", "primaries", "myid", "help" -> 2;
-            case "get-master-addr-by-name", "get-primary-addr-by-name", "master", "primary", "replicas", "slaves", "sentinels", "ckquorum" -> 3;
+            case "get-master-addr-by-name", "get-primary-addr-by-name", "master", "primary", "replicas", "slaves", "sentinels",
+                    "ckquorum" -> 3;
             default -> throw Errors.unknownSubcommand(request);
         };
         if (request.count() != words) {

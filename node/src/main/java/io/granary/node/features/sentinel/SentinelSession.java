@@ -201,7 +201,8 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
         }
         if (onlyListens() && !name.endsWith("subscribe") && !name.equals("ping") && !name.equals("quit")) {
             throw Errors.err(
-                    "Can't execute '" + name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+                    "Can't execute '" + name
+                            + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
         command.body().run();
     }

@@ -30,7 +30,8 @@ final class Subscriptions {
         Set<String> after = new LinkedHashSet<>(of(command));
         after.addAll(names);
         if (after.size() > NAMES_MAX || names.stream().anyMatch(name -> name.length() > NAME_BYTES_MAX)) {
-            throw Errors.err("a client of the Sentinel may have " + NAMES_MAX + " channels and patterns each, of " + NAME_BYTES_MAX + " bytes");
+            throw Errors.err("a client of the Sentinel may have " + NAMES_MAX + " channels and patterns each, of " + NAME_BYTES_MAX
+                    + " bytes");
         }
         for (String name : names) {
             of(command).add(name);
@@ -79,9 +80,9 @@ final class Subscriptions {
     }
 
     /**
-     * Lettuce subscribes to {@code *}. After such an event, it connects to those of its Sentinels that it has never reached. If none of them
-     * answers, it ends all its subscriptions, and misses each later failover ({@code SentinelTopologyRefresh} in Lettuce 7.7). A node that
-     * was removed or has not joined is enough for that. node-redis needs the events, and subscribes to them by their names.
+     * Lettuce subscribes to {@code *}. After such an event, it connects to those of its Sentinels that it has never reached. If none of
+     * them answers, it ends all its subscriptions, and misses each later failover ({@code SentinelTopologyRefresh} in Lettuce 7.7). A node
+     * that was removed or has not joined is enough for that. node-redis needs the events, and subscribes to them by their names.
      */
     private static boolean endsLettuce(String pattern, Announcements.Event event) {
         return pattern.equals("*") && event.welcomesSentinel();

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The changes that one source has to be told of. In each slot they are an ordinary key, a hash with an entry for each changed key. So
  * they reach replicas, files and the next owner of the slot in the same way as the keys, and no old version of Granary loses them. An
- * entry has the new value, as far as the source has a place for it, because the key itself may expire or be evicted before the source has the value.
+ * entry has the new value, as far as the source has a place for it, because the key itself may expire or be evicted before the source has
+ * the value.
  *
  * <p>The lock of the slot is held during all methods that get {@link InternalCommands}.
  */

@@ -60,7 +60,8 @@ final class ChangedKeys {
         for (KeySource source : sources.all()) {
             if (source.definition().writes() != Writes.NONE) {
                 source.writer(new ChangeWriter(
-                        source, new ChangeQueue(source.definition(), tags), threads, keyspace, this::owns, loads::supersede, clock, faults));
+                        source, new ChangeQueue(source.definition(), tags), threads, keyspace, this::owns, loads::supersede,
+                        clock, faults));
             }
         }
     }

@@ -123,11 +123,12 @@ public final class FlushUndo implements NodeFeature {
     @Override
     public List<Command<NodeCall>> commands() {
         return Command.family(Group.SERVER,
-                Command.<NodeCall>container("UNDO").doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands that undo a flush."),
+                Command.<NodeCall>container("UNDO")
+                        .doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands that undo a flush."),
                 Command.of("UNDO FLUSHALL", "[MOVED]", this::begin)
                         .doc("Granary 0.1.0", "O(N) in the background, N deleted keys",
-                                "Brings back the keys that FLUSHALL and FLUSHDB have deleted lately. Keys that were written since stay as they are. "
-                                        + "With MOVED, keys of slots that belong to other nodes now go to these nodes.")
+                                "Brings back the keys that FLUSHALL and FLUSHDB have deleted lately. Keys that were written since stay "
+                                        + "as they are. With MOVED, keys of slots that belong to other nodes now go to these nodes.")
                         .flags(ADMIN, NOSCRIPT, NO_MULTI)
                         .tips("request_policy:all_shards", "response_policy:all_succeeded"),
                 Command.of("UNDO STATUS", "", this::status)
@@ -154,7 +155,8 @@ public final class FlushUndo implements NodeFeature {
         }
         if (!isRunning() && !closed) {
             KeyReturn begun = new KeyReturn(
-                    keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved, services.clock());
+                    keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved,
+                    services.clock());
             latest = begun;
             thread = threads.unstarted("undo", () -> run(begun));
             thread.start();
@@ -166,13 +168,13 @@ public final class FlushUndo implements NodeFeature {
         try (BackgroundCommands commands = services.commands().get(); MovedKeys moved = services.moved().get()) {
             undo.run(commands, moved);
             if (undo.hasBroughtAllBack()) {
-                // The replicas have the same deleted keys, and could bring back what clients delete from now on. If rename-command has removed
-                // the command, only replicas from RELEASE_4 on obey. Earlier ones keep no deleted keys.
+                // The replicas have the same deleted keys, and could bring back what clients delete from now on. If rename-command has
+                // removed the command, only replicas from RELEASE_4 on obey. Earlier ones keep no deleted keys.
                 boolean present = commands.missing(List.of("MEMORY")) == null;
                 commands.tellReplicas(present ? FeatureLevel.BASE : FeatureLevel.RELEASE_4, "MEMORY", "PURGE");
             }
-            services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer() + " others were written since the flush"
-                    + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
+            services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer()
+                    + " others were written since the flush" + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
         } catch (RuntimeException | Error fault) {
             undo.stop("an internal fault");
             services.faults().report("UNDO", fault);

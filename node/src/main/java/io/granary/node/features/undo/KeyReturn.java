@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One undo: it writes the flushed keys again, table by table, the latest flush first. It frees each key as soon as the key is back, so the data
- * take no more memory than before the flush. Any thread may read its figures.
+ * One undo: it writes the flushed keys again, table by table, the latest flush first. It frees each key as soon as the key is back, so the
+ * data take no more memory than before the flush. Any thread may read its figures.
  */
 final class KeyReturn {
 

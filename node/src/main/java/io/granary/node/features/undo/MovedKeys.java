@@ -36,7 +36,8 @@ public final class MovedKeys implements AutoCloseable {
     }
 
     /**
-     * Sends some requests at once. Returns the error in reply to each of them, or an empty text. After an exception, the owner may have run some.
+     * Sends some requests at once. Returns the error in reply to each of them, or an empty text. After an exception, the owner may have run
+     * some.
      *
      * @param database as clients know it
      * @param requests the arguments of at most {@link #REQUESTS_MAX} requests

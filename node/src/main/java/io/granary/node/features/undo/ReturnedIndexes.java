@@ -14,8 +14,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings back the definitions of search indexes. All of them lie in one hash, and an application makes its index again as soon as it is missing.
- * The hash then exists, but those of the other applications are still missing in it.
+ * Brings back the definitions of search indexes. All of them lie in one hash, and an application makes its index again as soon as it is
+ * missing. The hash then exists, but those of the other applications are still missing in it.
  */
 final class ReturnedIndexes {
 

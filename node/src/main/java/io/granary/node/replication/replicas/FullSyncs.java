@@ -68,7 +68,8 @@ final class FullSyncs {
         }
         ReplicaLink first = waiting.stream().filter(link -> replicas.waitNanos(link) <= 0).findFirst()
                 .orElse(waiting.getFirst());
-        return waiting.stream().filter(link -> link.terms().filtered() == first.terms().filtered() && link.terms().distant() == first.terms().distant()
+        return waiting.stream().filter(link -> link.terms().filtered() == first.terms().filtered()
+                && link.terms().distant() == first.terms().distant()
                 && link.terms().standaloneServer() == first.terms().standaloneServer()).toList();
     }
 

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The replicas that cannot take {@code cluster-promise} over: Redis, Valkey, and earlier versions of Granary. If such a member of the cluster
- * is elected, it acknowledges writes without a quorum. A server outside of the cluster is never elected, so it may replicate.
+ * The replicas that cannot take {@code cluster-promise} over: Redis, Valkey, and earlier versions of Granary. If such a member of the
+ * cluster is elected, it acknowledges writes without a quorum. A server outside of the cluster is never elected, so it may replicate.
  */
 public final class OlderReplicas implements ProblemSource {
 
@@ -41,7 +41,8 @@ public final class OlderReplicas implements ProblemSource {
     void requireNoNewMember(ClientSession session, ReplicaCapabilities terms, String historyId) {
         if (configuration.promise().isLinearizable() && !terms.level().includes(PROMISING) && !replicas.history().ids().knows(historyId)
                 && isMember(session, terms)) {
-            throw new CommandException("NOMASTERLINK This cluster has a promise (cluster-promise) that the replica cannot keep. Upgrade the "
+            throw new CommandException(
+                    "NOMASTERLINK This cluster has a promise (cluster-promise) that the replica cannot keep. Upgrade the "
                     + "replica to Granary 0.3, or run 'granary promise off'");
         }
     }
@@ -51,7 +52,8 @@ public final class OlderReplicas implements ProblemSource {
         InetAddress peer = session.profile().host();
         String ip = peer == null ? "" : IpAddress.text(peer);
         return terms.identity() != null || terms.port() != 0 && view.get().nodes().stream().anyMatch(node ->
-                (node.ip().equals(ip) || node.ip().equals(terms.address())) && (node.port() == terms.port() || node.tlsPort() == terms.port()));
+                (node.ip().equals(ip) || node.ip().equals(terms.address()))
+                        && (node.port() == terms.port() || node.tlsPort() == terms.port()));
     }
 
     @Override
@@ -62,7 +64,8 @@ public final class OlderReplicas implements ProblemSource {
         for (ReplicaLink link : replicas.links()) {
             if (link.identity() != null && !link.level().includes(PROMISING)) {
                 report.addForOwnSlots(Problem.of(ProblemCode.PROMISE_SHORT, Effect.AT_RISK,
-                        "has the replica " + link.name() + ", whose version of Granary does not know cluster-promise").with(List.of(link.name())));
+                        "has the replica " + link.name() + ", whose version of Granary does not know cluster-promise")
+                        .with(List.of(link.name())));
             }
         }
     }

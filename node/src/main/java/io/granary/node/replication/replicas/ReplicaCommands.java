@@ -37,7 +37,8 @@ import java.util.stream.IntStream;
 public final class ReplicaCommands {
 
     private static final int ADDRESS_LENGTH_MAX = 255;
-    private static final CommandException NO_REPLICAS = Errors.err("a replica would get the data of the whole node, so it needs the port of "
+    private static final CommandException NO_REPLICAS = Errors.err(
+            "a replica would get the data of the whole node, so it needs the port of "
             + "the cluster. 'redis-cli --rdb', from version 7 on, gets the data of this server");
 
     private final Replicas replicas;

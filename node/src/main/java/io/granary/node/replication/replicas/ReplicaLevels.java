@@ -62,7 +62,8 @@ final class ReplicaLevels {
     void failedAt(TooNewValueException value) {
         obstacle = value;
         log.warning("Replicas with a feature level below " + value.level().number() + " are refused: they do not know the value of '"
-                + shown(value.key()) + "' in database " + keyspace.numbers().forClients(value.database()) + ". Upgrade them, or delete the key");
+                + shown(value.key()) + "' in database " + keyspace.numbers().forClients(value.database())
+                + ". Upgrade them, or delete the key");
     }
 
     /**
@@ -84,7 +85,8 @@ final class ReplicaLevels {
     }
 
     private boolean isStillThere(TooNewValueException value) {
-        int slot = keyspace.numbers().areDistributed(value.database()) ? Slot.of(value.key()) : keyspace.numbers().homeSlot(value.database());
+        int slot = keyspace.numbers().areDistributed(value.database())
+                ? Slot.of(value.key()) : keyspace.numbers().homeSlot(value.database());
         var lock = keyspace.lock(slot);
         lock.lock();
         try {

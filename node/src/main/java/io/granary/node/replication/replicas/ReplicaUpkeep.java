@@ -30,8 +30,8 @@ final class ReplicaUpkeep {
     private long secondNanos;
 
     ReplicaUpkeep(
-            ReplicaLinks links, ReplicaSettings settings, StreamRequests requests, FullSyncs fullSyncs, SlowReplicas slow, SyncCounts counts,
-            Backlog backlog, GoodReplicas good, WriteThrottle throttle, ProcessMemory memory, Clock clock, NodeLog log) {
+            ReplicaLinks links, ReplicaSettings settings, StreamRequests requests, FullSyncs fullSyncs, SlowReplicas slow,
+            SyncCounts counts, Backlog backlog, GoodReplicas good, WriteThrottle throttle, ProcessMemory memory, Clock clock, NodeLog log) {
         this.links = links;
         this.settings = settings;
         this.requests = requests;

@@ -15,10 +15,10 @@ import java.util.function.Predicate;
 /**
  * Finds the counted replicas that the primary wants to exclude. This only begins an exclusion: the voters decide.
  *
- * <p>A replica is silent at once if it is not connected and its host refuses connections. With {@code cluster-replica-exclusion}, it is also
- * silent when it has confirmed no write for three quarters of the node timeout. The bus cannot tell this: a replica may answer pings while
- * its link to the primary hangs or its disk is full. So the exclusion ends before waiting writes are refused. Its new epoch also does not
- * disturb the election for a primary that was lost with the same machine.
+ * <p>A replica is silent at once if it is not connected and its host refuses connections. With {@code cluster-replica-exclusion}, it is
+ * also silent when it has confirmed no write for three quarters of the node timeout. The bus cannot tell this: a replica may answer pings
+ * while its link to the primary hangs or its disk is full. So the exclusion ends before waiting writes are refused. Its new epoch also does
+ * not disturb the election for a primary that was lost with the same machine.
  */
 final class SilentReplicas {
 

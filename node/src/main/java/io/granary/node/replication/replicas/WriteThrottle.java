@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  * Slows the writers of a primary down while an advancing replica is too far behind: {@code repl-throttle-lag}.
  *
  * <h2>When</h2>
- * A replica is too far behind if it needs more than that time for the rest of the log at its measured speed, and if its socket does not take
- * this rest. So the bytes on a long line do not count. A replica that has not advanced since it fell behind has no speed, and slows no
+ * A replica is too far behind if it needs more than that time for the rest of the log at its measured speed, and if its socket does not
+ * take this rest. So the bytes on a long line do not count. A replica that has not advanced since it fell behind has no speed, and slows no
  * client.
  *
  * <h2>How</h2>

@@ -12,8 +12,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An index over all slots has each key exactly once, also while slots move and primaries fail, and every node finds the same: docs/features/search.md. Some
- * keys never change, so every search has to find all of them.
+ * An index over all slots has each key exactly once, also while slots move and primaries fail, and every node finds the same:
+ * docs/features/search.md. Some keys never change, so every search has to find all of them.
  */
 final class ClusterSearch implements Feature {
 

@@ -41,7 +41,8 @@ final class Queues implements ProductionFeature {
 
     Queues(Load load) {
         this.load = load;
-        queues = Stream.of(Kind.values()).map(kind -> new Queue(kind, load.tags().get(kind.ordinal() % load.tags().size()) + kind)).toList();
+        queues = Stream.of(Kind.values())
+                .map(kind -> new Queue(kind, load.tags().get(kind.ordinal() % load.tags().size()) + kind)).toList();
     }
 
     @Override

@@ -3,7 +3,10 @@ package io.granary.node.endurance.feature;
 import java.io.IOException;
 import java.util.List;
 
-/** An error that drivers answer with another attempt says that the request has not run, so each request runs once: docs/operating/troubleshooting.md. */
+/**
+ * An error that drivers answer with another attempt says that the request has not run, so each request runs once:
+ * docs/operating/troubleshooting.md.
+ */
 final class RepeatedRequests implements Feature {
 
     private static final String KEY = "count";

@@ -44,7 +44,8 @@ final class Search extends StandaloneFeature {
         String colour = "c" + ThreadLocalRandom.current().nextInt(COLOURS);
         boolean whole = ThreadLocalRandom.current().nextBoolean();
         Frame written = whole
-                ? ask(client, 0, "HSET", key, "colour", colour, "version", version, "vector", VECTOR) : ask(client, 0, "HSET", key, "version", version);
+                ? ask(client, 0, "HSET", key, "colour", colour, "version", version, "vector", VECTOR)
+                : ask(client, 0, "HSET", key, "version", version);
         if (written.isError()) {
             return;
         }
@@ -73,7 +74,8 @@ final class Search extends StandaloneFeature {
                 }
             }
             for (String query : List.of("@colour:{" + colour + "}", "(@colour:{" + colour + "})=>[KNN 1000 @vector $v]")) {
-                Frame found = ask(client, 0, "FT.SEARCH", "index", query, "NOCONTENT", "LIMIT", "0", "1000", "PARAMS", "2", "v", VECTOR, "DIALECT", "2");
+                Frame found = ask(client, 0, "FT.SEARCH", "index", query, "NOCONTENT", "LIMIT", "0", "1000", "PARAMS", "2", "v", VECTOR,
+                        "DIALECT", "2");
                 Set<String> names = texts(found);
                 names.remove(Integer.toString(expected.size()));
                 assertThat(names).as("the documents that %s finds", query).isEqualTo(expected);

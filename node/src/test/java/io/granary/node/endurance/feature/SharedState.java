@@ -110,7 +110,8 @@ final class SharedState implements Feature {
     /** A replica that loads its first snapshot answers with an error instead of a number. */
     @Override
     public void check(ClusterClient client) {
-        await().atMost(PATIENCE).ignoreExceptionsMatching(failure -> failure instanceof IOException || failure instanceof NumberFormatException)
+        await().atMost(PATIENCE)
+                .ignoreExceptionsMatching(failure -> failure instanceof IOException || failure instanceof NumberFormatException)
                 .untilAsserted(() -> {
             for (int port : client.ports()) {
                 user.check(numberOfUser(client.askNode(port, "ACL", "LIST")));

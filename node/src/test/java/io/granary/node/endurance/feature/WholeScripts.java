@@ -48,7 +48,8 @@ final class WholeScripts implements Feature {
         for (String key : KEYS) {
             Frame runs = client.ask("LRANGE", key + RUNS, "0", "-1");
             counts.get(key).check(runs);
-            assertThat(client.ask("GET", key).text()).as("the writes of all runs").isEqualTo(Integer.toString(WRITES * runs.items().size()));
+            assertThat(client.ask("GET", key).text()).as("the writes of all runs")
+                    .isEqualTo(Integer.toString(WRITES * runs.items().size()));
         }
     }
 }

@@ -14,8 +14,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The commands of an index over all slots that merge more than rows, such as FT.HYBRID and the cursors of FT.AGGREGATE, count each key exactly once, also
- * while slots move and primaries fail: docs/features/search.md. Half of the keys never change, so each request has to find all of them.
+ * The commands of an index over all slots that merge more than rows, such as FT.HYBRID and the cursors of FT.AGGREGATE, count each key
+ * exactly once, also while slots move and primaries fail: docs/features/search.md. Half of the keys never change, so each request has to
+ * find all of them.
  */
 final class WordsAndVectors implements Feature {
 
@@ -31,8 +32,8 @@ final class WordsAndVectors implements Feature {
     @Override
     public void begin(ClusterClient client) throws IOException {
         int port = client.ports().getFirst();
-        assertThat(client.askNode(port, "FT.CREATE", "articles", "PREFIX", "1", "article:", "SCHEMA", "title", "TEXT", "colour", "TAG", "place", "VECTOR",
-                "FLAT", "6", "TYPE", "FLOAT32", "DIM", "1", "DISTANCE_METRIC", "L2").text()).isEqualTo("OK");
+        assertThat(client.askNode(port, "FT.CREATE", "articles", "PREFIX", "1", "article:", "SCHEMA", "title", "TEXT", "colour", "TAG",
+                "place", "VECTOR", "FLAT", "6", "TYPE", "FLOAT32", "DIM", "1", "DISTANCE_METRIC", "L2").text()).isEqualTo("OK");
         assertThat(client.askNode(port, "FT.SYNUPDATE", "articles", "lasting", "stone", NEVER_CHANGED).text()).isEqualTo("OK");
         for (int i = 0; i < KEYS; i++) {
             write(client, i, i < CONSTANT ? NEVER_CHANGED : "green0");
@@ -73,8 +74,9 @@ final class WordsAndVectors implements Feature {
 
     private static String[] hybrid(String colour) {
         return new String[] {
-            "FT.HYBRID", "articles", "SEARCH", "@title:" + colour, "VSIM", "@place", "$v", "KNN", "2", "K", "1000", "FILTER", "@colour:{" + colour + "}",
-            "COMBINE", "RRF", "2", "WINDOW", "1000", "LOAD", "1", "@__key", "LIMIT", "0", "1000", "PARAMS", "2", "v", "aaa?"};
+            "FT.HYBRID", "articles", "SEARCH", "@title:" + colour, "VSIM", "@place", "$v", "KNN", "2", "K", "1000", "FILTER",
+            "@colour:{" + colour + "}", "COMBINE", "RRF", "2", "WINDOW", "1000", "LOAD", "1", "@__key", "LIMIT", "0", "1000", "PARAMS", "2",
+            "v", "aaa?"};
     }
 
     /** The keys of rows that have nothing else. */
@@ -86,7 +88,8 @@ final class WordsAndVectors implements Feature {
     private static void readCursor(ClusterClient client) throws IOException {
         List<String> found = new ArrayList<>();
         Frame part = client.askNode(
-                client.anyPort(), "FT.AGGREGATE", "articles", "@colour:{" + NEVER_CHANGED + "}", "LOAD", "1", "@__key", "WITHCURSOR", "COUNT", "11");
+                client.anyPort(), "FT.AGGREGATE", "articles", "@colour:{" + NEVER_CHANGED + "}", "LOAD", "1", "@__key", "WITHCURSOR",
+                "COUNT", "11");
         while (!isUnavailable(part)) {
             List<Frame> rows = part.items().getFirst().items();
             found.addAll(keys(rows.subList(1, rows.size())));
@@ -113,20 +116,24 @@ final class WordsAndVectors implements Feature {
         int all = expected.values().stream().mapToInt(List::size).sum();
         for (int port : client.ports()) {
             for (Map.Entry<String, List<String>> colour : expected.entrySet()) {
-                assertThat(keys(ask(client, port, hybrid(colour.getKey())).items().get(3).items())).as("port %d: FT.HYBRID for %s", port, colour.getKey())
+                assertThat(keys(ask(client, port, hybrid(colour.getKey())).items().get(3).items()))
+                        .as("port %d: FT.HYBRID for %s", port, colour.getKey())
                         .containsExactlyElementsOf(colour.getValue().stream().sorted().toList());
-                Frame profile = ask(client, port, "FT.PROFILE", "articles", "SEARCH", "QUERY", "@colour:{" + colour.getKey() + "}").items().getLast();
+                Frame profile = ask(client, port, "FT.PROFILE", "articles", "SEARCH", "QUERY",
+                        "@colour:{" + colour.getKey() + "}").items().getLast();
                 assertThat(profile.items().getLast().items().get(3).text()).as("port %d: FT.PROFILE for %s", port, colour.getKey())
                         .isEqualTo("" + colour.getValue().size());
             }
             Map<String, String> counts = new HashMap<>();
-            List<Frame> groups = ask(client, port, "FT.AGGREGATE", "articles", "*", "GROUPBY", "1", "@colour", "REDUCE", "COUNT", "0", "AS", "n").items();
+            List<Frame> groups = ask(client, port, "FT.AGGREGATE", "articles", "*", "GROUPBY", "1", "@colour", "REDUCE", "COUNT", "0", "AS",
+                    "n").items();
             groups.subList(1, groups.size()).forEach(row -> counts.put(row.items().get(1).text(), row.items().get(3).text()));
             expected.forEach((colour, keys) -> assertThat(counts).as("port %d: groups", port).containsEntry(colour, "" + keys.size()));
             assertThat(counts).hasSameSizeAs(expected);
             assertThat(ask(client, port, "FT.SEARCH", "articles", "stone", "LIMIT", "0", "0").items().getFirst().text())
                     .as("port %d: a synonym", port).isEqualTo("" + CONSTANT);
-            Frame corrected = ask(client, port, "FT.SPELLCHECK", "articles", "nonee").items().getFirst().items().getLast().items().getFirst();
+            Frame corrected = ask(client, port, "FT.SPELLCHECK", "articles",
+                    "nonee").items().getFirst().items().getLast().items().getFirst();
             assertThat(Double.parseDouble(corrected.items().getFirst().text())).as("port %d: the share of a similar word", port)
                     .isCloseTo((double) CONSTANT / all, within(1e-9));
         }

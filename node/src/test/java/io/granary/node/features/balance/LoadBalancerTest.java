@@ -207,7 +207,8 @@ class LoadBalancerTest {
                 assertThat(client.ask("CLUSTER", "FAILOVER").text()).isEqualTo("OK");
                 await().atMost(LONG_TIMEOUT).until(() -> replica.view().myself().isPrimary());
             }
-            await().during(Duration.ofSeconds(3)).atMost(LONG_TIMEOUT).until(() -> owned(cluster, cluster.nodes().indexOf(replica)).equals(slots));
+            await().during(Duration.ofSeconds(3)).atMost(LONG_TIMEOUT)
+                    .until(() -> owned(cluster, cluster.nodes().indexOf(replica)).equals(slots));
         }
     }
 }

@@ -149,14 +149,17 @@ class ClusterSearchTest {
 
     @Test
     void aggregationsReturnTheSameAsASingleNode() {
-        same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "REDUCE", "AVG", "1", "@weight", "AS", "a",
-                "REDUCE", "MIN", "1", "@weight", "AS", "low", "REDUCE", "MAX", "1", "@price", "AS", "high", "REDUCE", "SUM", "1", "@price", "AS", "s",
-                "REDUCE", "COUNT_DISTINCT", "1", "@weight", "AS", "d", "SORTBY", "2", "@town", "ASC");
+        same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "REDUCE", "AVG", "1",
+                "@weight", "AS", "a", "REDUCE", "MIN", "1", "@weight", "AS", "low", "REDUCE", "MAX", "1", "@price", "AS", "high", "REDUCE",
+                "SUM", "1", "@price", "AS", "s", "REDUCE", "COUNT_DISTINCT", "1", "@weight", "AS", "d", "SORTBY", "2", "@town", "ASC");
         same("FT.AGGREGATE", "books", "@town:{rome}", "LOAD", "1", "@title", "SORTBY", "2", "@price", "DESC", "LIMIT", "2", "4");
-        same("FT.AGGREGATE", "books", "*", "APPLY", "@price % 7", "AS", "rest", "FILTER", "@rest == 3", "SORTBY", "2", "@price", "ASC", "MAX", "6");
+        same("FT.AGGREGATE", "books", "*", "APPLY", "@price % 7", "AS", "rest", "FILTER", "@rest == 3", "SORTBY", "2", "@price", "ASC",
+                "MAX", "6");
         same("FT.AGGREGATE", "books", "*", "LOAD", "*", "SORTBY", "2", "@price", "ASC", "LIMIT", "0", "3");
-        same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@town", "REDUCE", "QUANTILE", "2", "@price", "0.5", "AS", "q", "SORTBY", "1", "@town");
-        same("FT.AGGREGATE", "books", "@price:[80 120]", "LOAD", "*", "APPLY", "@price * 2", "AS", "twice", "SORTBY", "2", "@price", "DESC");
+        same("FT.AGGREGATE", "books", "*", "GROUPBY", "1", "@town", "REDUCE", "QUANTILE", "2", "@price", "0.5", "AS", "q", "SORTBY",
+                "1", "@town");
+        same("FT.AGGREGATE", "books", "@price:[80 120]", "LOAD", "*", "APPLY", "@price * 2", "AS", "twice", "SORTBY", "2",
+                "@price", "DESC");
         same("FT.AGGREGATE", "books", "old stones", "APPLY", "matched_terms()", "AS", "found", "SORTBY", "2", "@price", "DESC");
         same("FT.AGGREGATE", "books", "*", "LIMIT", "0", "0");
         same("FT.AGGREGATE", "books", "*", "LIMIT", "2", "3", "SORTBY", "2", "@price", "DESC");
@@ -189,9 +192,10 @@ class ClusterSearchTest {
         assertThat(reference.ask(search).items().getFirst().text()).isEqualTo("7");
         same(with(search, "SORTBY", "price", "RETURN", "1", "price"));
         same(with(search, "LIMIT", "0", "0"));
-        same("FT.SEARCH", "books", "@town:{rome}=>[KNN 5 @place $v]", "SORTBY", "price", "PARAMS", "2", "v", "ab?>cb?>", "DIALECT", "2", "NOCONTENT");
-        same("FT.AGGREGATE", "books", "*=>[KNN 9 @place $v AS far]", "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "SORTBY", "1", "@town",
-                "PARAMS", "2", "v", "ab?>cb?>", "DIALECT", "2");
+        same("FT.SEARCH", "books", "@town:{rome}=>[KNN 5 @place $v]", "SORTBY", "price", "PARAMS", "2", "v", "ab?>cb?>", "DIALECT", "2",
+                "NOCONTENT");
+        same("FT.AGGREGATE", "books", "*=>[KNN 9 @place $v AS far]", "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "SORTBY",
+                "1", "@town", "PARAMS", "2", "v", "ab?>cb?>", "DIALECT", "2");
     }
 
     private static String[] with(String[] request, String... more) {
@@ -205,7 +209,8 @@ class ClusterSearchTest {
         for (String query : List.of(
                 "*", "old bridge", "stones | towers", "ol* @town:{oslo}", "\"stone bridge\"", "~river tower", "%%towr%%")) {
             for (String scorer : List.of("BM25STD", "BM25STD.NORM", "TFIDF.DOCNORM", "BM25", "DISMAX")) {
-                String[] request = {"FT.SEARCH", "books", query, "WITHSCORES", "NOCONTENT", "LIMIT", "0", "1000", "SCORER", scorer, "LANGUAGE", query.contains("stone") ? "english" : "german"};
+                String[] request = {"FT.SEARCH", "books", query, "WITHSCORES", "NOCONTENT", "LIMIT", "0", "1000", "SCORER", scorer,
+                        "LANGUAGE", query.contains("stone") ? "english" : "german"};
                 Map<String, String> expected = scores(reference, request);
                 assertThat(expected).as(query).isNotEmpty();
                 for (Connection client : clients) {
@@ -235,12 +240,14 @@ class ClusterSearchTest {
         assertThat(reference.ask(byKey).isError()).as("%s", reference.ask(byKey)).isFalse();
         same(byKey);
         same(with(byKey, "LIMIT", "5", "30", "COMBINE", "RRF", "2", "WINDOW", "50", "YIELD_SCORE_AS", "both"));
-        same(with(search, "COMBINE", "LINEAR", "4", "ALPHA", "0.4", "BETA", "0.6", "YIELD_SCORE_AS", "both", "LOAD", "2", "@price", "@__key"));
+        same(with(search, "COMBINE", "LINEAR", "4", "ALPHA", "0.4", "BETA", "0.6", "YIELD_SCORE_AS", "both", "LOAD", "2",
+                "@price", "@__key"));
         same(with(search, "LOAD", "*", "SORTBY", "2", "@price", "DESC", "LIMIT", "0", "4"));
-        same(with(search, "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "REDUCE", "MAX", "1", "@price", "AS", "high", "SORTBY", "1", "@town"));
+        same(with(search, "GROUPBY", "1", "@town", "REDUCE", "COUNT", "0", "AS", "n", "REDUCE", "MAX", "1", "@price", "AS", "high",
+                "SORTBY", "1", "@town"));
         same(with(byKey, "APPLY", "@price * 2", "AS", "twice", "FILTER", "@twice > 100"));
-        same("FT.HYBRID", "books", "SEARCH", "tower", "SCORER", "TFIDF", "YIELD_SCORE_AS", "words", "VSIM", "@place", "$v", "RANGE", "2", "RADIUS", "90",
-                "YIELD_SCORE_AS", "near", "FILTER", "@price:[100 250]", "PARAMS", "2", "v", "\0\0\0\0\0\0\0\0");
+        same("FT.HYBRID", "books", "SEARCH", "tower", "SCORER", "TFIDF", "YIELD_SCORE_AS", "words", "VSIM", "@place", "$v", "RANGE", "2",
+                "RADIUS", "90", "YIELD_SCORE_AS", "near", "FILTER", "@price:[100 250]", "PARAMS", "2", "v", "\0\0\0\0\0\0\0\0");
         same("FT.HYBRID", "books", "SEARCH", "x", "VSIM", "@price", "$v", "PARAMS", "2", "v", "a");
         same("FT.HYBRID", "books", "SEARCH", "x", "VSIM", "@place", "$v", "PARAMS", "2", "v", "a");
     }
@@ -322,7 +329,8 @@ class ClusterSearchTest {
         assertThat(clients[2].ask("FT.DICTDEL", "names", "Ruve", "missing").text()).isEqualTo("1");
         reference.ask("FT.DICTADD", "names", "ruve", "towrs", "stonex");
         for (Connection client : clients) {
-            assertThat(client.ask("FT.DICTDUMP", "names").items().stream().map(Frame::text).toList()).containsExactlyInAnyOrder("ruve", "towrs", "stonex");
+            assertThat(client.ask("FT.DICTDUMP", "names").items().stream().map(Frame::text).toList())
+                    .containsExactlyInAnyOrder("ruve", "towrs", "stonex");
         }
         same("FT.SPELLCHECK", "books", "towr ruve stonx", "TERMS", "INCLUDE", "names");
         same("FT.SPELLCHECK", "books", "towr", "TERMS", "EXCLUDE", "names", "DISTANCE", "3");
@@ -394,7 +402,8 @@ class ClusterSearchTest {
             assertThat(Long.parseLong(cursor)).as("a number that JavaScript knows").isLessThan(1L << 53);
             for (Connection client : clients) {
                 client.resp3(true);
-                assertThat(client.ask("FT.CURSOR", "READ", "any name", cursor, "COUNT", "1").items().getFirst()).isInstanceOf(Frame.MapFrame.class);
+                assertThat(client.ask("FT.CURSOR", "READ", "any name", cursor, "COUNT", "1").items().getFirst())
+                        .isInstanceOf(Frame.MapFrame.class);
                 client.resp3(false);
                 assertThat(client.ask("FT.CURSOR", "READ", "books", cursor, "COUNT", "2").items().getFirst().items()).hasSize(3);
                 assertThat(client.ask("FT.CURSOR", "READ", "books", cursor, "COUNT", "none").text()).startsWith("Bad arguments for COUNT");
@@ -460,7 +469,8 @@ class ClusterSearchTest {
     void figuresAndTagsAreThoseOfAllNodes() {
         for (Connection client : clients) {
             List<Frame> info = client.ask("FT.INFO", "books").items();
-            assertThat(info.get(info.stream().map(Object::toString).toList().indexOf("SimpleString[text=num_docs]") + 1).text()).isEqualTo("" + KEYS);
+            assertThat(info.get(info.stream().map(Object::toString).toList().indexOf("SimpleString[text=num_docs]") + 1).text())
+                    .isEqualTo("" + KEYS);
             assertThat(client.ask("FT.TAGVALS", "books", "town").items().stream().map(Frame::text).sorted().toList())
                     .containsExactlyElementsOf(Arrays.stream(TOWNS).sorted(Comparator.naturalOrder()).toList());
         }

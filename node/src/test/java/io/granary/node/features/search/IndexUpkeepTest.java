@@ -68,7 +68,8 @@ class IndexUpkeepTest {
             }
             // the documents of the new index begin at 0 again
             await().atMost(PATIENCE).until(() -> Integer.parseInt(figure(client, "{shop}:index", "max_doc_id")) < KEYS / 2);
-            assertThat(client.ask("FT.SEARCH", "{shop}:index", "@price:{1}", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("" + KEPT / 2);
+            assertThat(client.ask("FT.SEARCH", "{shop}:index", "@price:{1}", "LIMIT", "0", "0").items().getFirst().text())
+                    .isEqualTo("" + KEPT / 2);
         }
     }
 
@@ -91,8 +92,10 @@ class IndexUpkeepTest {
         try (TestNode node = TestNode.start(); Connection client = node.connect()) {
             client.ask("HSET", "news:1", "t", "a");
             client.ask("HSET", "other", "t", "a");
-            assertThat(client.ask("FT.CREATE", "news", "TEMPORARY", "2", "PREFIX", "1", "news:", "SCHEMA", "t", "TAG").text()).isEqualTo("OK");
-            assertThat(client.ask("FT.CREATE", "used", "TEMPORARY", "3600", "PREFIX", "1", "oth", "SCHEMA", "t", "TAG").text()).isEqualTo("OK");
+            assertThat(client.ask("FT.CREATE", "news", "TEMPORARY", "2", "PREFIX", "1", "news:", "SCHEMA", "t", "TAG").text())
+                    .isEqualTo("OK");
+            assertThat(client.ask("FT.CREATE", "used", "TEMPORARY", "3600", "PREFIX", "1", "oth", "SCHEMA", "t", "TAG").text())
+                    .isEqualTo("OK");
             await().atMost(PATIENCE).until(() -> client.ask("FT._LIST").items().size() == 1);
             assertThat(client.ask("KEYS", "*").items()).extracting(Frame::text).containsExactly("other");
         }

@@ -20,7 +20,8 @@ class JedisSearchTest {
     void anIndexOfAllSlotsWorksWithJedis() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3);
                 RedisClusterClient client = JedisClients.ofCluster(cluster.node(0).port())) {
-            assertThat(client.ftCreate("books", FTCreateParams.createParams().prefix("book:"), TextField.of("title"), TagField.of("town"))).isEqualTo("OK");
+            assertThat(client.ftCreate("books", FTCreateParams.createParams().prefix("book:"), TextField.of("title"), TagField.of("town")))
+                    .isEqualTo("OK");
             for (int i = 0; i < 30; i++) {
                 client.hset("book:" + i, Map.of("title", "The old bridge " + i, "town", i % 2 == 0 ? "oslo" : "rome", "price", "" + i));
             }

@@ -64,8 +64,8 @@ class LinkFileTest {
     }
 
     private static List<String> nearest(Connection client) {
-        List<Frame> found = client.ask(List.of(bytes("FT.SEARCH"), bytes("i"), bytes("*=>[KNN 5 @v $v]"), bytes("PARAMS"), bytes("2"), bytes("v"),
-                vector(new Random(1)), bytes("NOCONTENT"), bytes("DIALECT"), bytes("2"))).items();
+        List<Frame> found = client.ask(List.of(bytes("FT.SEARCH"), bytes("i"), bytes("*=>[KNN 5 @v $v]"), bytes("PARAMS"),
+                bytes("2"), bytes("v"), vector(new Random(1)), bytes("NOCONTENT"), bytes("DIALECT"), bytes("2"))).items();
         return found.stream().skip(1).map(Frame::text).toList();
     }
 

@@ -62,7 +62,8 @@ class LocalSearchesTest {
 
     private static SharedIndexes.Definitions indexes(String... names) {
         return new SharedIndexes.Definitions(
-                Arrays.stream(names).collect(Collectors.toMap(name -> name, _ -> List.of("PREFIX", "1", "book:", "SCHEMA", "title", "TEXT"))),
+                Arrays.stream(names).collect(
+                        Collectors.toMap(name -> name, _ -> List.of("PREFIX", "1", "book:", "SCHEMA", "title", "TEXT"))),
                 Map.of(), Map.of(), Map.of());
     }
 

@@ -25,7 +25,8 @@ class LongAggregationTest {
 
     @Test
     void otherClientsOfTheEventLoopAreServedMeanwhile() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Connection searching = Connection.raw(node);
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect();
+                Connection searching = Connection.raw(node);
                 Connection meanwhile = Connection.raw(node)) {
             load(other);
             meanwhile.cli("PING");
@@ -33,7 +34,8 @@ class LongAggregationTest {
 
             node.whileOccupied(() -> {
                 searching.request("SET", "begun", "1");
-                searching.request("FT.AGGREGATE", "numbers", "*", "FILTER", LONG_CONDITION, "GROUPBY", "0", "REDUCE", "COUNT", "0", "AS", "all");
+                searching.request("FT.AGGREGATE", "numbers", "*", "FILTER", LONG_CONDITION, "GROUPBY", "0", "REDUCE", "COUNT", "0",
+                        "AS", "all");
                 searching.request("GET", "begun");
                 meanwhile.request("SET", "begun", "2");
             });

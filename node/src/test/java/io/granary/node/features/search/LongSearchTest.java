@@ -29,7 +29,8 @@ class LongSearchTest {
 
     @Test
     void otherClientsAreServedWhileKeysAreSorted() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Connection searching = Connection.raw(node);
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect();
+                Connection searching = Connection.raw(node);
                 Connection meanwhile = Connection.raw(node)) {
             load(other);
             meanwhile.cli("PING");
@@ -69,8 +70,10 @@ class LongSearchTest {
     void aSearchInStepsMissesNoDocumentThatChangesMeanwhile() throws Exception {
         String vector = "a".repeat(16 * Float.BYTES);
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {
-            client.ask("FT.CREATE", "words", "SCHEMA", "t", "TEXT", "v", "VECTOR", "FLAT", "6", "TYPE", "FLOAT32", "DIM", "16", "DISTANCE_METRIC", "L2");
-            client.ask("EVAL", "for i = 1, " + MANY + " do redis.call('HSET', 'w:' .. i, 't', 'old words ' .. i % 100, 'v', ARGV[1]) end", "0", vector);
+            client.ask("FT.CREATE", "words", "SCHEMA", "t", "TEXT", "v", "VECTOR", "FLAT", "6", "TYPE", "FLOAT32", "DIM", "16",
+                    "DISTANCE_METRIC", "L2");
+            client.ask("EVAL", "for i = 1, " + MANY + " do redis.call('HSET', 'w:' .. i, 't', 'old words ' .. i % 100, 'v', ARGV[1]) end",
+                    "0", vector);
             AtomicBoolean ends = new AtomicBoolean();
             Thread writer = Thread.ofVirtual().start(() -> {
                 try (Connection other = node.connect()) {
@@ -80,9 +83,11 @@ class LongSearchTest {
                 }
             });
             for (String query : List.of(
-                    "words", "wor* -nothing", "\"words 7\" | %word%", "(old | new) word", "@v:[VECTOR_RANGE 1 $v]", "words @v:[VECTOR_RANGE 1 $v]")) {
+                    "words", "wor* -nothing", "\"words 7\" | %word%", "(old | new) word", "@v:[VECTOR_RANGE 1 $v]",
+                    "words @v:[VECTOR_RANGE 1 $v]")) {
                 for (int i = 0; i < 5; i++) {
-                    assertThat(client.ask("FT.SEARCH", "words", query, "LIMIT", "0", "1", "NOCONTENT", "DIALECT", "2", "PARAMS", "2", "v", vector)
+                    assertThat(client.ask("FT.SEARCH", "words", query, "LIMIT", "0", "1", "NOCONTENT", "DIALECT", "2", "PARAMS", "2",
+                            "v", vector)
                                     .items().getFirst().text())
                             .as(query).isEqualTo("" + MANY);
                 }

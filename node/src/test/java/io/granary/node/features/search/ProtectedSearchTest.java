@@ -50,7 +50,8 @@ class ProtectedSearchTest {
             }
             String cursor = admin.ask("FT.AGGREGATE", "books", "*", "WITHCURSOR", "COUNT", "5").items().getLast().text();
             assertThat(stranger.ask("FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found");
-            assertThat(stranger.ask("CLUSTER", "SEARCH", "", "1:3,5:books,", "FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found");
+            assertThat(stranger.ask("CLUSTER", "SEARCH", "", "1:3,5:books,", "FT.CURSOR", "READ", "books", cursor).text())
+                    .isEqualTo("Cursor not found");
             assertThat(reader.ask("FT.CURSOR", "READ", "books", cursor).items().getFirst().items()).hasSize(6);
             assertThat(stranger.ask("CLUSTER", "SEARCH", "0-16383", "", "FT.SEARCH", "books", "*").text()).startsWith("NOPERM");
         }
@@ -82,8 +83,8 @@ class ProtectedSearchTest {
             assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");
             for (String[] request : new String[][] {
                     {"FT.SEARCH", "books", "*"}, {"FT.AGGREGATE", "books", "*"}, {"FT.PROFILE", "books", "SEARCH", "QUERY", "*"},
-                    {"FT.SYNUPDATE", "books", "g", "w"}, {"FT.DICTADD", "d", "w"}, {"FT.CURSOR", "READ", "books", "5000000000"}, {"FT._LIST"},
-                    {"FT.DROPINDEX", "books"}}) {
+                    {"FT.SYNUPDATE", "books", "g", "w"}, {"FT.DICTADD", "d", "w"}, {"FT.CURSOR", "READ", "books", "5000000000"},
+                    {"FT._LIST"}, {"FT.DROPINDEX", "books"}}) {
                 String expected = "Cannot perform " + request[0];
                 client.ask("MULTI");
                 assertThat(client.ask(request).text()).isEqualTo("QUEUED");
@@ -117,9 +118,11 @@ class ProtectedSearchTest {
             cluster.node(2).stop();
 
             assertThat(client.ask("FT.SEARCH", "books", "ferry", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("" + KEYS);
-            assertThat(client.ask("FT.SPELLCHECK", "books", "fery").items().getFirst().items().getLast().items().getFirst().items().getFirst().text())
+            assertThat(client.ask("FT.SPELLCHECK", "books",
+                    "fery").items().getFirst().items().getLast().items().getFirst().items().getFirst().text())
                     .isEqualTo("0.5");
-            assertThat(client.ask("FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found: its node " + address + " does not answer");
+            assertThat(client.ask("FT.CURSOR", "READ", "books", cursor).text())
+                    .isEqualTo("Cursor not found: its node " + address + " does not answer");
         }
     }
 

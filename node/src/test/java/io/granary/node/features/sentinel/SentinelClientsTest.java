@@ -48,7 +48,8 @@ class SentinelClientsTest {
             SENTINEL MASTERS;SENTINEL MASTER mymaster;SENTINEL SENTINELS mymaster;SENTINEL REPLICAS mymaster;SENTINEL SLAVES mymaster
             SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;sentinel get-master-addr-by-name MYMASTER;SENTINEL MASTER x;SENTINEL SENTINELS x
             SENTINEL;SENTINEL MASTER;SENTINEL MASTERS x;SENTINEL x;ROLE;ROLE x;INFO replication;GET key;SELECT 0
-            SENTINEL CKQUORUM mymaster;SENTINEL CKQUORUM x;SENTINEL CKQUORUM;SENTINEL FAILOVER mymaster;SENTINEL FAILOVER x;SENTINEL FAILOVER
+            SENTINEL CKQUORUM mymaster;SENTINEL CKQUORUM x;SENTINEL CKQUORUM;SENTINEL FAILOVER mymaster;SENTINEL FAILOVER x;\
+            SENTINEL FAILOVER
             PING;PING a;PING a b;AUTH x;AUTH a b;AUTH a b c;AUTH default x;CLIENT;CLIENT x;CLIENT SETNAME a;CLIENT SETINFO LIB-NAME a
             HELLO;HELLO 4;HELLO x;HELLO 3 x;HELLO 3 SETNAME;HELLO 3 AUTH a b;HELLO 2 AUTH default x SETNAME a
             SUBSCRIBE a;PSUBSCRIBE *;SUBSCRIBE a;PING;PING a;ROLE;UNSUBSCRIBE;UNSUBSCRIBE;PUNSUBSCRIBE x;PUNSUBSCRIBE *;ROLE;SUBSCRIBE
@@ -76,18 +77,19 @@ class SentinelClientsTest {
                     StatefulRedisConnection<String, String> lettuce = client.connect();
                     StatefulRedisConnection<String, String> listening = MasterReplica.connect(client, StringCodec.UTF8, uri.build());
                     RedisSentinelClient jedis = RedisSentinelClient.builder().masterName("mymaster").sentinels(
-                            order.stream().map(port -> new HostAndPort("127.0.0.1", port)).collect(Collectors.toCollection(LinkedHashSet::new)))
+                            order.stream().map(port -> new HostAndPort("127.0.0.1", port))
+                                    .collect(Collectors.toCollection(LinkedHashSet::new)))
                             .build()) {
                 programs.put("redis-py", new ClientProgram(
                         Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "redis-py", ports));
                 programs.put("celery", new ClientProgram(PYTHON, "sentinel-jobs.py", "celery", ports));
                 programs.put("queue:kept", new ClientProgram(Programs.find("ruby").toString(), "sidekiq-jobs.rb", ports));
                 programs.put("ioredis", new ClientProgram(
-                        Programs.find("node").toString(), "ioredis-sentinel.js", Programs.installed("ioredis/node_modules/ioredis").toString(),
-                        ports));
+                        Programs.find("node").toString(), "ioredis-sentinel.js",
+                        Programs.installed("ioredis/node_modules/ioredis").toString(), ports));
                 programs.put("node-redis", new ClientProgram(
-                        Programs.find("node").toString(), "node-redis-sentinel.js", Programs.installed("node-redis/node_modules/redis").toString(),
-                        ports));
+                        Programs.find("node").toString(), "node-redis-sentinel.js",
+                        Programs.installed("node-redis/node_modules/redis").toString(), ports));
                 programs.put("predis", new ClientProgram(Programs.find("php").toString(), "predis-sentinel.php", ports));
                 Consumer<EmbeddedNode> allWork = owner -> {
                     programs.values().forEach(ClientProgram::awaitMoreUnits);
@@ -98,7 +100,8 @@ class SentinelClientsTest {
                 // a plain connection of Lettuce listens to no Sentinel, so it notices only the end of its socket
                 for (Runnable change : List.<Runnable>of(() -> { }, changes::failOver, () -> changes.silence(allWork), changes::kill)) {
                     // a replica that was silent can be elected only when it counts for the quorum again
-                    await().atMost(TIMEOUT).until(() -> replies(changes.owner().port(), "INFO replication").contains("write_quorum_replicas:1"));
+                    await().atMost(TIMEOUT).until(() ->
+                            replies(changes.owner().port(), "INFO replication").contains("write_quorum_replicas:1"));
                     change.run();
                     allWork.accept(changes.owner());
                     await().atMost(TIMEOUT).ignoreExceptions().until(() -> lettuce.sync().set("lettuce", "1").equals("OK"));
@@ -130,13 +133,15 @@ class SentinelClientsTest {
             Path configuration = Files.writeString(folder.resolve("sentinel.conf"), String.join("\n",
                     "bind 127.0.0.1", "port " + theirs, "dir " + folder,
                     "sentinel monitor mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0)) + " 2",
-                    "sentinel known-sentinel mymaster 127.0.0.1 " + sentinels.ports().get(cluster.node(1)) + " " + cluster.node(1).id().hex()));
+                    "sentinel known-sentinel mymaster 127.0.0.1 " + sentinels.ports().get(cluster.node(1)) + " "
+                            + cluster.node(1).id().hex()));
             try (var _ = RedisServer.launch(NewerServer.REDIS.path(), folder, theirs, List.of(configuration.toString(), "--sentinel"))) {
                 await().ignoreExceptions().until(() -> replies(theirs, "PING").contains("PONG"));
                 await().until(() -> replies(ours, "SENTINEL SENTINELS mymaster").contains("voted-leader"));
                 for (String requests : REQUESTS.lines().toList()) {
                     for (String protocol : List.of("HELLO 2;", "HELLO 3;")) {
-                        assertThat(replies(ours, protocol + requests)).as(protocol + requests).isEqualTo(replies(theirs, protocol + requests));
+                        assertThat(replies(ours, protocol + requests)).as(protocol + requests)
+                                .isEqualTo(replies(theirs, protocol + requests));
                     }
                 }
             }

@@ -132,7 +132,8 @@ class SentinelPortTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
             Sentinels sentinels = Sentinels.open(cluster);
             int port = sentinels.ports().get(cluster.node(2));
-            await().until(() -> ask(port, QUORUM).equals(List.of("OK 3 usable Sentinels. Quorum and failover authorization can be reached")));
+            await().until(() -> ask(port, QUORUM)
+                    .equals(List.of("OK 3 usable Sentinels. Quorum and failover authorization can be reached")));
             assertThat(ask(port, FAILOVER)).containsExactly("NOGOODSLAVE No suitable replica to promote");
             String master = "master mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0));
             try (Connection subscriber = Connection.raw(port)) {
@@ -263,7 +264,8 @@ class SentinelPortTest {
         sentinels.ports().forEach((node, port) -> await().untilAsserted(() -> {
             if (node.isRunning()) {
                 assertThat(ask(port, ADDRESS)).containsExactly("127.0.0.1", sentinels.standalone().get(owner).toString());
-                assertThat(ask(port, "SENTINEL", "MASTERS")).containsSequence("flags", "master").containsSequence("num-other-sentinels", "5");
+                assertThat(ask(port, "SENTINEL", "MASTERS")).containsSequence("flags", "master")
+                        .containsSequence("num-other-sentinels", "5");
             }
         }));
     }

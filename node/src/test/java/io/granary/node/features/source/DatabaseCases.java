@@ -96,7 +96,8 @@ abstract class DatabaseCases {
         database.execute("drop table if exists part;\ncreate table part (id integer primary key, name varchar(20), note varchar(20));\n"
                 + "insert into part values (1, 'old', 'kept')");
         String[] lines = {
-            "source parts part:* " + product.url(database.port()) + " type hash user " + DatabaseServer.USER + " password " + DatabaseServer.PASSWORD,
+            "source parts part:* " + product.url(database.port()) + " type hash user " + DatabaseServer.USER + " password "
+                    + DatabaseServer.PASSWORD,
             "       load \"select name, note from part where id = {1}\" save \"update part set name = {name} where id = {1}\"",
             "       delete \"delete from part where id = {1}\" write behind timeout 6"};
         try (TestNode node = TestNode.start(SourceFile.in(folder, lines)); Connection client = Connection.raw(node);
@@ -117,13 +118,15 @@ abstract class DatabaseCases {
             await().atMost(PATIENCE).until(() -> ask(client, "EXISTS", "part:1").equals("0"));
             assertThat(fields(client, "part:1")).containsExactly("note", "kept", "name", "new");
             other.rollback();
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(database.pairs("select name, note from part")).isEqualTo(Map.of("new", "kept")));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(database.pairs("select name, note from part")).isEqualTo(Map.of("new", "kept")));
         }
     }
 
     @Test
     void aClientWhoseRowIsLockedDelaysNoOther() throws SQLException {
-        database.execute("drop table if exists busy;\ncreate table busy (id integer primary key, v varchar(20));\ninsert into busy values (0, 'old')");
+        database.execute("drop table if exists busy;\ncreate table busy (id integer primary key, v varchar(20));\ninsert into busy values "
+                + "(0, 'old')");
         String[] lines = {
             "source busy busy:* " + product.url(database.port()) + " user " + DatabaseServer.USER + " password " + DatabaseServer.PASSWORD,
             "       load \"select v from busy where id = {1}\" delete \"delete from busy where id = {1}\" write through timeout 10 save \""
@@ -152,8 +155,8 @@ abstract class DatabaseCases {
         database.execute("drop table if exists word;\ncreate table word (id integer primary key, text varchar(20));\n"
                 + "insert into word values (1, 'one'), (2, null)");
         try (TestNode node = TestNode.start(SourceFile.in(folder,
-                "source words word:* " + product.url(database.port()) + " user " + DatabaseServer.USER + " password " + DatabaseServer.PASSWORD
-                        + " load \"select text from word where id = {1}\" timeout 20"));
+                "source words word:* " + product.url(database.port()) + " user " + DatabaseServer.USER + " password "
+                        + DatabaseServer.PASSWORD + " load \"select text from word where id = {1}\" timeout 20"));
                 Connection client = Connection.raw(node)) {
             assertThat(ask(client, "GET", "word:1")).isEqualTo("one");
             assertThat(ask(client, "GET", "word:2")).isEmpty();

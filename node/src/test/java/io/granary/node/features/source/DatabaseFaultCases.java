@@ -43,7 +43,8 @@ abstract class DatabaseFaultCases {
     void createTable() {
         server.execute("""
                 drop table if exists fault;
-                create table fault (id integer primary key, n integer check (n < 100), price decimal(10,2), day date, word varchar(5), data %s);
+                create table fault (id integer primary key, n integer check (n < 100), price decimal(10,2), day date, \
+                word varchar(5), data %s);
                 insert into fault values (1, 1, null, null, 'old', null)""".formatted(product.isPostgres() ? "bytea" : "longblob"));
     }
 
@@ -80,8 +81,8 @@ abstract class DatabaseFaultCases {
     void aValueThatTheDatabaseNeverTakesIsRefused() throws Exception {
         List<Change> changes = List.of(
                 change(2, "n", "5"), change(3, "n", "x"), change(4, "n", "7,5"), change(5, "n", "100"), change(6, "price", "7,5"),
-                change(7, "n", "99999999999"), change(8, "day", "nonsense"), change(9, "word", "too long"), change(10, "word", "\u0080\u0004"),
-                change(11, "data", "\u0080\u0004"));
+                change(7, "n", "99999999999"), change(8, "day", "nonsense"), change(9, "word", "too long"),
+                change(10, "word", "\u0080\u0004"), change(11, "data", "\u0080\u0004"));
         try (Backend backend = open(server.port())) {
             assertThat(kinds(backend.write(changes))).containsExactly(
                     "Written", "Refused", "Refused", "Refused", "Refused", "Refused", "Refused", "Refused", "Refused", "Written");

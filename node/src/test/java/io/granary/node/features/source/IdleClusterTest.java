@@ -28,7 +28,8 @@ final class IdleClusterTest {
                 EmbeddedCluster cluster = EmbeddedCluster.start(
                         3, SourceFile.in(folder, "source changes change:* " + service.url() + "{1} write behind"))) {
             NodeId owner = cluster.node(0).view().owner(Slot.of("change:late".getBytes(StandardCharsets.US_ASCII))).id();
-            int port = cluster.nodes().stream().filter(node -> node.id().equals(owner)).mapToInt(EmbeddedNode::port).findFirst().orElseThrow();
+            int port = cluster.nodes().stream().filter(node -> node.id().equals(owner))
+                    .mapToInt(EmbeddedNode::port).findFirst().orElseThrow();
             service.status(503);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.cli("SET", "change:late", "7")).isEqualTo("OK");

@@ -13,7 +13,8 @@ final class QueuedChangeTest {
     void theVersionOfAnEntryIsReadWithoutItsValue() {
         byte[] value = "lamp".getBytes(StandardCharsets.US_ASCII);
         for (long version : new long[] {1, 9_100_000_000_000_000_000L, Long.MAX_VALUE}) {
-            assertThat(QueuedChange.version(new QueuedChange(version, new Row.Fields(Map.of("name", value)), true).encode())).isEqualTo(version);
+            assertThat(QueuedChange.version(new QueuedChange(version, new Row.Fields(Map.of("name", value)), true).encode()))
+                    .isEqualTo(version);
             assertThat(QueuedChange.version(new QueuedChange(version, null, true).encode())).isEqualTo(version);
         }
         assertThat(QueuedChange.version(value)).isZero();

@@ -33,7 +33,8 @@ final class SourcesAtStandbyTest {
             assertThat(active.cli("SOURCE", "PAUSE", "rows")).isEqualTo("OK");
             assertThat(active.cli("SET", "row:{a}queued", "waits")).isEqualTo("OK");
             assertThat(active.cli("ACL", "SETUSER", "arrived")).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> standby.cli("GET", "row:{a}queued").contains("waits") && standby.cli("ACL", "USERS").contains("arrived"));
+            await().atMost(TIMEOUT).until(() -> standby.cli("GET", "row:{a}queued").contains("waits")
+                    && standby.cli("ACL", "USERS").contains("arrived"));
 
             assertThat(standby.cli("GET", "row:unread")).contains("is only asked by the cluster that accepts writes");
             assertThat(standby.cli("SOURCE", "FLUSH", "rows")).isEqualTo("OK");

@@ -230,7 +230,8 @@ class FlushUndoTest {
             assertThat(number(operator, "restored")).isEqualTo(2L * keys);
             for (int database = 0; database < 2; database++) {
                 client.ask("SELECT", Integer.toString(database));
-                assertThat(client.ask("EVAL", "local found = {} for i = 1, " + keys + " do found[redis.call('GET', 'key:' .. i)] = true end "
+                assertThat(client.ask("EVAL",
+                        "local found = {} for i = 1, " + keys + " do found[redis.call('GET', 'key:' .. i)] = true end "
                         + "local count = 0 for _ in pairs(found) do count = count + 1 end return count", "0").text()).isEqualTo("1");
             }
         }

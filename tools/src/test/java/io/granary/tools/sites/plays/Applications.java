@@ -173,7 +173,9 @@ final class Applications {
         }
     }
 
-    /** The replies to INFO, the requests, and INFO again. A standalone port does not tell the role, so the cluster port of its owner does. */
+    /**
+     * The replies to INFO, the requests, and INFO again. A standalone port does not tell the role, so the cluster port of its owner does.
+     */
     private static List<Frame> framed(Client client, Place place, List<List<String>> requests) {
         if (!place.standalone()) {
             return client.ask(place, Stream.of(List.of(INFO), requests, List.of(INFO)).flatMap(List::stream).toList());

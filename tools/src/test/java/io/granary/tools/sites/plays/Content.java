@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The keys of a {@link Place} at one moment. Each write appends its number to a history, so a lost, repeated or reordered write stays visible.
+ * The keys of a {@link Place} at one moment. Each write appends its number to a history, so a lost, repeated or reordered write stays
+ * visible.
  *
  * @param history such as {@code 1;7;12;}
  * @param count a second key, which each write increments
@@ -53,7 +54,8 @@ record Content(String history, int count, String firstWrite, int renewals) {
     /** Whether the keys belong to one moment. */
     boolean isConsistent() {
         List<Integer> writes = writes();
-        return count == writes.size() && firstWrite.equals(!writes.isEmpty() && isFirst(writes.getFirst()) ? writes.getFirst().toString() : "");
+        return count == writes.size()
+                && firstWrite.equals(!writes.isEmpty() && isFirst(writes.getFirst()) ? writes.getFirst().toString() : "");
     }
 
     boolean continues(Content earlier) {

@@ -136,6 +136,7 @@ abstract class PairPlay extends TwoSites {
                 .filter(user -> user.startsWith("user app"));
         Stream<String> searches = site.reply(server.port(), "FT._LIST").items().stream()
                 .map(index -> index.text() + " " + site.ask(server, "FT.SEARCH", index.text(), "*", "LIMIT", 0, 0));
-        return Stream.of(users, Stream.of(site.ask(server, "FUNCTION", "LIST", "WITHCODE")), searches).flatMap(each -> each).sorted().toList();
+        return Stream.of(users, Stream.of(site.ask(server, "FUNCTION", "LIST", "WITHCODE")), searches)
+                .flatMap(each -> each).sorted().toList();
     }
 }

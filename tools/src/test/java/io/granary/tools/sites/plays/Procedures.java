@@ -141,7 +141,9 @@ final class Procedures {
         }
     }
 
-    /** Repairs all damage, and does what the pair needs until the standby has all earlier writes. A switch of durable sites needs nothing. */
+    /**
+     * Repairs all damage, and does what the pair needs until the standby has all earlier writes. A switch of durable sites needs nothing.
+     */
     void settle() {
         damage.repair();
         long begunMs = System.currentTimeMillis();
@@ -180,7 +182,8 @@ final class Procedures {
     }
 
     private boolean isAll(Site site, String state) {
-        return pairs(site).stream().filter(pair -> pair.path("state").asText().equals(state) && pair.path("epoch").asLong() == roles.epoch())
+        return pairs(site).stream()
+                .filter(pair -> pair.path("state").asText().equals(state) && pair.path("epoch").asLong() == roles.epoch())
                 .count() == site.servers().size();
     }
 

@@ -35,7 +35,8 @@ record SavedSurplus(Path folder, JsonNode gaps, boolean durable) {
             String history = write.content().history();
             if (!inGap) {
                 String database = (write.place().standalone() ? "standalone-1/" : "") + write.place().database();
-                assertThat(list).as("%s lists %s", folder, write).contains("changed\t" + database + "\t\"" + write.place().key("history") + '"');
+                assertThat(list).as("%s lists %s", folder, write)
+                        .contains("changed\t" + database + "\t\"" + write.place().key("history") + '"');
                 assertThat(saved.contains(history)).as("%s has %s", folder, write).isTrue();
             }
             if (!inGap || durable) {

@@ -60,7 +60,8 @@ final class LinkReports {
     void run(NodeCall call) {
         int words = Answers.words(call);
         FollowPlan latest = services.following().plan();
-        NodeView other = latest != null && (latest.isInForce() || latest.isOfPair()) ? answers.otherRunner(call, latest.standaloneServer()) : null;
+        NodeView other = latest != null && (latest.isInForce() || latest.isOfPair())
+                ? answers.otherRunner(call, latest.standaloneServer()) : null;
         if (call.is(2, "STATUS") && words == 3) {
             answer(call, other, List.of("STATUS"),
                     reply -> reply.bulk(status(latest).getBytes(StandardCharsets.US_ASCII)));

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
  * Lets slots leave a shard of the upstream only after its link has seen that the primary still has the history of the copy. While the line
  * was cut, the primary may have lost its data before the slots moved. The cluster then has their only copy.
  *
- * <p>A primary that has given away all its slots becomes a replica, and forgets its history. It counts as one of the {@link LostShards} unless
- * its link has seen the history shortly before.
+ * <p>A primary that has given away all its slots becomes a replica, and forgets its history. It counts as one of the {@link LostShards}
+ * unless its link has seen the history shortly before.
  */
 final class Departures {
 

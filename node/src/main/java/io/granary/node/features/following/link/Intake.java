@@ -208,7 +208,8 @@ final class Intake implements AutoCloseable {
             upstream.line(LINE_BYTES_MAX);
         }
         boolean distant = kind.isDistant();
-        upstream.send(distant ? RequestEncoder.encode("REPLCONF", "backup", "1", "distant", "1") : RequestEncoder.encode("REPLCONF", "backup", "1"));
+        upstream.send(distant ? RequestEncoder.encode("REPLCONF", "backup", "1", "distant", "1")
+                : RequestEncoder.encode("REPLCONF", "backup", "1"));
         return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
     }
 

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The last step that each owner has got. A node keeps its changes in their order. So an owner that has this step has all steps before it, in
- * all its slots.
+ * The last step that each owner has got. A node keeps its changes in their order. So an owner that has this step has all steps before it,
+ * in all its slots.
  */
 public final class LastSteps {
 
@@ -31,7 +31,8 @@ public final class LastSteps {
         Map<NodeId, Integer> ofLatestCopy = new HashMap<>();
         BinaryOperator<Integer> higher = (one, other) -> previous[one] >= previous[other] ? one : other;
         BinaryOperator<Integer> later =
-                (one, other) -> copyNumbers[one] == copyNumbers[other] ? higher.apply(one, other) : copyNumbers[one] > copyNumbers[other] ? one : other;
+                (one, other) -> copyNumbers[one] == copyNumbers[other] ? higher.apply(one, other) : copyNumbers[one] > copyNumbers[other]
+                        ? one : other;
         for (int slot = 0; slot < Slot.COUNT; slot++) {
             NodeView owner = previous[slot] == 0 ? null : view.owner(slot);
             if (owner != null) {

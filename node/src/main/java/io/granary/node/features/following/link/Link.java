@@ -266,8 +266,8 @@ public final class Link implements Intake.Listener, AutoCloseable {
     }
 
     /**
-     * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep their
-     * keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
+     * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep
+     * their keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
      */
     private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, SnapshotNames names, RunnerStore stored)
             throws IOException, CopyFailure {

@@ -65,7 +65,8 @@ public record LinkServices(
         boolean replicated = acknowledgements.awaitAll(timeoutMs);
         boolean onDisk = atOnce || deadline.await(DISK_POLL_NANOS, () -> durable.test(offset));
         if (!replicated || !onDisk) {
-            log.notice("The state of the following has not reached " + (replicated ? "the disk" : "all replicas") + " within " + timeoutMs + " ms");
+            log.notice("The state of the following has not reached " + (replicated ? "the disk" : "all replicas") + " within "
+                    + timeoutMs + " ms");
         }
     }
 

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 /**
  * Notices that slots of an upstream cluster have left a primary without their keys. The primary has then failed or vanished, and no replica
  * has taken its place: an operator has given the slots to another node, or has created the cluster anew. A link to the new owner has no
- * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. Therefore the runner keeps the former shards, until the
- * primary is back, or the operator allows the new copy. The same holds for slots that move away from a primary which has lost its data.
+ * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. Therefore the runner keeps the former shards, until
+ * the primary is back, or the operator allows the new copy. The same holds for slots that move away from a primary which has lost its data.
  */
 final class LostShards {
 
@@ -47,7 +47,8 @@ final class LostShards {
         emptied.retainAll(known);
         Set<String> withoutData = Set.copyOf(emptied);
         lost = followed.stream()
-                .filter(shard -> withoutData.contains(shard.id()) ? !hasOwner(shard, shard.slots(), now) : isLost(shard, before.contains(shard.id()), known, now))
+                .filter(shard -> withoutData.contains(shard.id())
+                        ? !hasOwner(shard, shard.slots(), now) : isLost(shard, before.contains(shard.id()), known, now))
                 .map(UpstreamShard::id).collect(Collectors.toSet());
         if (lost.isEmpty()) {
             followed = now.shards();

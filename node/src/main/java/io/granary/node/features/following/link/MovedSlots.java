@@ -207,7 +207,8 @@ final class MovedSlots {
         try (ReceivedSlot received = new ReceivedSlot(folder)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());
-                if ((module == null || !leftOut.hasType(module)) && !LeftOut.hasKey(MemorySegment.ofArray(value.key()), value.key().length)) {
+                if ((module == null || !leftOut.hasType(module))
+                        && !LeftOut.hasKey(MemorySegment.ofArray(value.key()), value.key().length)) {
                     received.add(value);
                 }
             }

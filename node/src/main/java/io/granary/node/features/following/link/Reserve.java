@@ -47,7 +47,8 @@ public final class Reserve {
     }
 
     private double bytesPerSecond() {
-        return Math.max(bytesPerSecondSince(samples.getFirst()), bytesPerSecondSince(samples.get(Math.max(0, samples.size() - 1 - RECENT_SAMPLES))));
+        return Math.max(bytesPerSecondSince(samples.getFirst()),
+                bytesPerSecondSince(samples.get(Math.max(0, samples.size() - 1 - RECENT_SAMPLES))));
     }
 
     private double bytesPerSecondSince(Sample first) {
@@ -61,7 +62,8 @@ public final class Reserve {
     }
 
     /**
-     * Says if the primary will end the connection before a snapshot has arrived, because too many changes wait for it. Otherwise returns null.
+     * Says if the primary will end the connection before a snapshot has arrived, because too many changes wait for it. Otherwise returns
+     * null.
      *
      * @param offset the offset of the snapshot
      * @param elapsedNanos how long the received bytes have taken
@@ -74,10 +76,12 @@ public final class Reserve {
         long waiting = samples.getLast().offset() - offset + (long) (bytesPerSecond() * secondsLeft);
         long hard = number("distant_limit_hard");
         long soft = number("distant_limit_soft");
-        boolean fits = (hard == 0 || waiting <= hard) && (soft == 0 || waiting <= soft + bytesPerSecond() * number("distant_limit_seconds"));
+        boolean fits = (hard == 0 || waiting <= hard)
+                && (soft == 0 || waiting <= soft + bytesPerSecond() * number("distant_limit_seconds"));
         // a power of two, so that the text does not change each second
-        return fits ? null : "the changes during the copy will exceed client-output-buffer-limit of the source, and the copy will begin again. "
-                + "Run CONFIG SET repl-backlog-size " + 4 * Long.highestOneBit(Math.max(1, waiting / MEGABYTE)) + "mb there, which raises this limit";
+        return fits ? null : "the changes during the copy will exceed client-output-buffer-limit of the source, and the copy will "
+                + "begin again. Run CONFIG SET repl-backlog-size " + 4 * Long.highestOneBit(Math.max(1, waiting / MEGABYTE))
+                + "mb there, which raises this limit";
     }
 
     private long number(String field) {

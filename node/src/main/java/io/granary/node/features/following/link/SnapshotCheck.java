@@ -48,7 +48,8 @@ final class SnapshotCheck implements RdbVisitor {
      * @throws CopyFailure if the snapshot cannot be used. A later one may be usable, when the operator has deleted some keys
      */
     boolean run(ReceivedSnapshot snapshot) throws CopyFailure {
-        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
+        try (ReadableByteChannel file = snapshot.reading();
+                RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
             reader.read(this);
             snapshot.awaitEnd();
             return true;

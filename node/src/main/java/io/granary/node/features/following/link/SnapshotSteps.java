@@ -72,7 +72,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
      * @throws CopyFailure if the file has been damaged since its {@link SnapshotCheck}
      */
     Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
-        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
+        try (ReadableByteChannel file = snapshot.reading();
+                RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
             reader.read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
@@ -123,7 +124,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     public void auxiliary(String name, NativeBytes value) {
         LimitField field = target.isStandby() && name.equals(LimitField.NAME) ? LimitField.of(value) : null;
         if (field != null && slots.contains(slot)) {
-            Requests.limit(batch.request(slot), value.segment().asSlice(field.keyOffset(), value.length() - field.keyOffset()), field.limit());
+            Requests.limit(batch.request(slot), value.segment().asSlice(field.keyOffset(), value.length() - field.keyOffset()),
+                    field.limit());
         }
     }
 

@@ -78,7 +78,9 @@ public final class UpstreamServers implements AutoCloseable {
     /** A server with the role of a primary, and its reply to INFO. */
     public record Primary(Server server, Map<String, String> facts) {
 
-        /** Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut. */
+        /**
+         * Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut.
+         */
         public static final String FORMER_IDS = "site_former_replids";
 
         /** Only a site of a pair with a write quorum has this field: the offset up to which the quorum has the log. */

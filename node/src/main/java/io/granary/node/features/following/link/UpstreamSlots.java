@@ -125,7 +125,8 @@ final class UpstreamSlots implements AutoCloseable {
 
         /** The sections of INFO that the transaction reads. */
         private List<String> sections() {
-            return StandaloneDatabases.isSlotOfServer(slot) ? List.of("keyspace", "replication", "standalone") : List.of("keyspace", "replication");
+            return StandaloneDatabases.isSlotOfServer(slot)
+                    ? List.of("keyspace", "replication", "standalone") : List.of("keyspace", "replication");
         }
 
         private int keys() {
@@ -315,7 +316,8 @@ final class UpstreamSlots implements AutoCloseable {
             nextValue();
         }
         int selects = databases.size() > 1 ? 1 : 0;
-        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1) + question.keys() * (selects + (hasNotes ? 4 : 2));
+        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1)
+                + question.keys() * (selects + (hasNotes ? 4 : 2));
         for (int i = 0; i < queued; i++) {
             Frame reply = next();
             if (reply.isError()) {
@@ -364,7 +366,8 @@ final class UpstreamSlots implements AutoCloseable {
                 line();
                 return new Value(name.database(), name.key(), payload.segment().asSlice(0, payload.length()),
                         lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs, blessed,
-                        limit.isEmpty() ? null : new CollectionLimit(limit.getFirst().text().equals("MAXBYTES"), Long.parseLong(limit.getLast().text())));
+                        limit.isEmpty() ? null : new CollectionLimit(limit.getFirst().text().equals("MAXBYTES"),
+                                Long.parseLong(limit.getLast().text())));
             }
             // the key may have expired
             if (!line.equals("$-1")) {

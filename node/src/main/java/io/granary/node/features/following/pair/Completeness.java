@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * which has answered under its lease. So its log contains each write to the slot that was acknowledged before that time, unless the active
  * site has lost it. Only the clock of this node is used.
  *
- * <p>The time is stored in the home slot together with a checkpoint of all slots: the number of each copy, and the last step of each owner. An
- * owner may lose changes later. So a take-over compares this checkpoint with the markers ({@link LostSite}), also on a runner that has never
- * reached the active site.
+ * <p>The time is stored in the home slot together with a checkpoint of all slots: the number of each copy, and the last step of each owner.
+ * An owner may lose changes later. So a take-over compares this checkpoint with the markers ({@link LostSite}), also on a runner that has
+ * never reached the active site.
  */
 final class Completeness {
 

@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * 5. all nodes begin the next epoch of this site, with the {@link Loss}
  * </pre>
  *
- * Step 3 comes before 4, because a link that ends deletes what it has received. If the runner fails before step 5, the site stays a standby.
+ * Step 3 comes before 4, because a link that ends deletes what it has received. If the runner fails before step 5, the site stays a
+ * standby.
  *
  * <pre>
  * CLUSTER FOLLOW LOST CHECK                   steps 1 to 3, without a refusal: a JSON document

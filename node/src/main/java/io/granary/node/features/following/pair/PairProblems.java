@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The problems of a pair of sites. Each node tells why it refuses writes, unless its site is a standby, which is meant to refuse them. The runner
- * also tells what is wrong with the other site, and with the copy. A pair in order has no problem.
+ * The problems of a pair of sites. Each node tells why it refuses writes, unless its site is a standby, which is meant to refuse them. The
+ * runner also tells what is wrong with the other site, and with the copy. A pair in order has no problem.
  */
 final class PairProblems implements ProblemSource {
 
@@ -118,7 +118,8 @@ final class PairProblems implements ProblemSource {
             return problem(site, ProblemCode.OTHER_SITE_UNPAIRED, Effect.AT_RISK,
                     "finds that the other site, " + other + ", does not know " + (strangers ? "the pair" : "the login of the pair"));
         }
-        return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK, "gets no answer from the other site, " + other + " (" + reason + ")"
+        return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK,
+                "gets no answer from the other site, " + other + " (" + reason + ")"
                 + (site.isActive() && site.loss() != null ? ", which accepts writes if it runs and has not heard of the take-over" : ""));
     }
 
@@ -132,8 +133,10 @@ final class PairProblems implements ProblemSource {
                     + ", takes no changes, because it has keys that may be lost here").fact("state", SiteState.ACTIVE.text());
         }
         return others.stream().allMatch(other -> other.is(SiteState.CLOSED))
-                ? problem(site, ProblemCode.STANDBY_MISSING, Effect.AT_RISK, "has no standby, because the other site, " + site.pair().other() + ", is closed")
-                : problem(site, ProblemCode.STANDBY_BEHIND, Effect.AT_RISK, "finds that the standby, " + site.pair().other() + ", lacks writes");
+                ? problem(site, ProblemCode.STANDBY_MISSING, Effect.AT_RISK,
+                        "has no standby, because the other site, " + site.pair().other() + ", is closed")
+                : problem(site, ProblemCode.STANDBY_BEHIND, Effect.AT_RISK,
+                        "finds that the standby, " + site.pair().other() + ", lacks writes");
     }
 
     /** The line of a {@link SiteReport} in which the runner of a standby tells of its copy; empty if there is none. */

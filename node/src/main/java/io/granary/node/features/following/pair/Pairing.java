@@ -80,7 +80,8 @@ final class Pairing {
     private void requireNoMoveIn() {
         FollowPlan plan = following.plan();
         if (plan != null && !plan.isOfPair() && !plan.hasEnded()) {
-            throw Errors.err("The cluster of " + services.view().get().myself().address() + " follows " + plan.host() + ":" + plan.port() + " already");
+            throw Errors.err("The cluster of " + services.view().get().myself().address() + " follows " + plan.host() + ":" + plan.port()
+                    + " already");
         }
     }
 
@@ -171,7 +172,8 @@ final class Pairing {
 
     private static CommandException refusal(String node, IOException failure) {
         if (!(failure instanceof NodeConnection.Refusal refusal)) {
-            return Errors.err("Node " + node + " cannot be reached (" + failure.getMessage() + "). All nodes of both sites have to know the pair");
+            return Errors.err("Node " + node + " cannot be reached (" + failure.getMessage()
+                    + "). All nodes of both sites have to know the pair");
         }
         return refusal.text().equals(Errors.SYNTAX.text()) || refusal.text().startsWith("ERR unknown subcommand")
                 ? Errors.err("Node " + node + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param lacks what the standby lacks, if it is the runner of the active site
  */
 record SiteReport(
-        Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes, String version, String id,
-        long offset, SlotSet slots, boolean keepsUp, boolean held, @Nullable Offer offer, List<String> lacks) {
+        Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes,
+        String version, String id, long offset, SlotSet slots, boolean keepsUp, boolean held, @Nullable Offer offer, List<String> lacks) {
 
     /** The state of a node whose cluster belongs to no pair. */
     static final String NONE = "none";
@@ -71,7 +71,8 @@ record SiteReport(
         Loss loss = site == null ? null : site.loss();
         ClusterView view = services.view().get();
         // a slot that is being handed over may have its next owner already
-        SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !services.dispatch().get().condition().holds(slot)) : SlotSet.EMPTY;
+        SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !services.dispatch().get().condition().holds(slot))
+                : SlotSet.EMPTY;
         List<Server> nodes = view.nodes().stream().filter(node -> !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
                 .map(node -> Server.of(node.ip(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
         return String.join("\n",
@@ -97,8 +98,8 @@ record SiteReport(
             return new SiteReport(
                     server, facts.getOrDefault("node", ""), facts.getOrDefault("pair", ""), Long.parseLong(facts.getOrDefault("epoch", "")),
                     facts.getOrDefault("state", NONE),
-                    Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")), facts.getOrDefault("version", ""),
-                    facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
+                    Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")),
+                    facts.getOrDefault("version", ""), facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
                     slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"),
                     offer == null ? null : Offer.parse(offer), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
         } catch (IllegalArgumentException _) {

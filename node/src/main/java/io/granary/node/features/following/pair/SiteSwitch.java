@@ -55,8 +55,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>WHY THERE IS NO UNDO. A runner that opened the old site again would have to be sure that no other runner does step 5. So after step 2
- * all runners go forward, and cannot disagree. Each step may be repeated, also by two runners at once. A runner of the new site that finds a
- * node of the old site in the next epoch does steps 2 to 6. If it finds its own site active and the old one closed, it does step 6.
+ * all runners go forward, and cannot disagree. Each step may be repeated, also by two runners at once. A runner of the new site that finds
+ * a node of the old site in the next epoch does steps 2 to 6. If it finds its own site active and the old one closed, it does step 6.
  *
  * <p>Writes pause from step 2 to step 5: for one and a half round trips of the line, or longer if the links are behind.
  */
@@ -243,7 +243,9 @@ final class SiteSwitch {
         return checkpoints.stream().map(each -> Holdings.kept(each, markers, view)).reduce(SlotSet.ALL, SlotSet::minus);
     }
 
-    /** Takes slots out of the stored states of links that have ended, so that the next links copy them. Returns why the switch has to wait. */
+    /**
+     * Takes slots out of the stored states of links that have ended, so that the next links copy them. Returns why the switch has to wait.
+     */
     private IOException copyAgain(SlotSet lost, List<Link> ended) throws IOException {
         try (RunnerStore store = services.siteStore()) {
             for (Link link : ended) {
@@ -317,7 +319,8 @@ final class SiteSwitch {
     /** The nodes of an old site that waits for step 6. After a loss, it waits for an operator instead. */
     private static List<SiteReport> awaitsPoint(Site site, Round round) {
         return round.of(site).owners().stream()
-                .filter(report -> site.epoch() > 0 && site.loss() == null && report.epoch() == site.epoch() && report.is(SiteState.CLOSED)).toList();
+                .filter(report -> site.epoch() > 0 && site.loss() == null && report.epoch() == site.epoch()
+                        && report.is(SiteState.CLOSED)).toList();
     }
 
     /** Goes on with a switch that this runner or an earlier one has begun. */

@@ -78,7 +78,9 @@ final class SiteWatch implements AutoCloseable {
         following = services.following();
     }
 
-    /** Adds a listener for each round of this runner, also for one without answers. It runs on the thread of the watch, and must not wait. */
+    /**
+     * Adds a listener for each round of this runner, also for one without answers. It runs on the thread of the watch, and must not wait.
+     */
     void onRound(Consumer<Round> listener) {
         listeners.add(listener);
     }
@@ -203,13 +205,15 @@ final class SiteWatch implements AutoCloseable {
         boolean informed = before != null && !before.isActive() && services.awaitLease() && following.shared().isKnownToAll();
         Site site = following.site();
         return informed && site != null && !site.isActive()
-                ? new String[] {"CLUSTER", "FOLLOW", "SITE", site.pair().id(), Long.toString(site.epoch())} : new String[] {"CLUSTER", "FOLLOW", "SITE"};
+                ? new String[] {"CLUSTER", "FOLLOW", "SITE", site.pair().id(), Long.toString(site.epoch())}
+                : new String[] {"CLUSTER", "FOLLOW", "SITE"};
     }
 
     private void ask(Site site, OtherSite present, Server server, List<SiteReport> reports) {
         try {
             SiteReport report = SiteReport.parse(server, present.order(server, this::question));
-            boolean lacksEpoch = report.epoch() < site.epoch() || report.epoch() == site.epoch() && report.loss() == null && site.loss() != null;
+            boolean lacksEpoch = report.epoch() < site.epoch()
+                    || report.epoch() == site.epoch() && report.loss() == null && site.loss() != null;
             if (report.isOf(site) && site.isActive() && lacksEpoch) {
                 present.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
             }
@@ -247,7 +251,8 @@ final class SiteWatch implements AutoCloseable {
     }
 
     private static List<Server> servers(Site site) {
-        return Stream.concat(Stream.of(new Server(site.pair().host(), site.pair().port())), Server.parse(String.join(" ", site.servers())).stream())
+        return Stream.concat(Stream.of(new Server(site.pair().host(), site.pair().port())),
+                Server.parse(String.join(" ", site.servers())).stream())
                 .distinct().limit(SERVERS_MAX).toList();
     }
 
@@ -320,7 +325,8 @@ final class SiteWatch implements AutoCloseable {
         if (site == null || state == null) {
             return null;
         }
-        Json json = new Json().put("id", site.pair().id()).put("epoch", site.epoch()).put("state", state.text()).put("other", site.pair().other());
+        Json json = new Json().put("id", site.pair().id()).put("epoch", site.epoch()).put("state", state.text())
+                .put("other", site.pair().other());
         Round round = latest();
         SiteReport newest = round == null ? null : newest(round.of(site));
         if (round != null && newest != null) {

@@ -81,7 +81,8 @@ final class SwitchCommand {
         String id = call.request().toText(3);
         long epoch = Arguments.integer(call.request(), 4);
         if (!site.isIn(id, epoch) && !site.isIn(id, epoch - 1)) {
-            throw Errors.err(site.pair().id().equals(id) ? "This site is in epoch " + site.epoch() : "This cluster belongs to another pair");
+            throw Errors.err(site.pair().id().equals(id)
+                    ? "This site is in epoch " + site.epoch() : "This cluster belongs to another pair");
         }
         boolean secured = call.session().profile().secured();
         if (site.isActiveIn(epoch)) {

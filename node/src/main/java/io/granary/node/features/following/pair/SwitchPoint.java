@@ -27,7 +27,8 @@ record SwitchPoint(long copyNumber, long closedMs, List<Position> closed, List<P
         /** @throws IllegalArgumentException unless {@link #text} has written the text */
         static Position parse(String text) {
             String[] parts = split(text, ";", 5);
-            return new Position(parts[0], Long.parseLong(parts[1]), new UpstreamShard(parts[2], SlotSet.parse(parts[3]), Server.parse(parts[4])));
+            return new Position(parts[0], Long.parseLong(parts[1]),
+                    new UpstreamShard(parts[2], SlotSet.parse(parts[3]), Server.parse(parts[4])));
         }
     }
 

@@ -27,7 +27,8 @@ record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean t
         String site = SiteReport.text(services, services.awaitLease(), secured);
         ClusterView view = services.view().get();
         return String.join("\n", site,
-                "living:" + view.nodes().stream().filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
+                "living:" + view.nodes().stream()
+                        .filter(node -> !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
                         .map(node -> node.id().hex()).collect(Collectors.joining(" ")),
                 "undoable:" + services.dispatch().get().keyspace().canUndoFlush(),
                 "time:" + services.clock().unixMs(),

@@ -104,7 +104,8 @@ final class WayBack {
     private UpstreamShard shard(Position position) {
         UpstreamShard shard = position.shard();
         Pair pair = following.requireSite().pair();
-        return shard.servers().isEmpty() ? new UpstreamShard(shard.id(), shard.slots(), List.of(new Server(pair.host(), pair.port()))) : shard;
+        return shard.servers().isEmpty()
+                ? new UpstreamShard(shard.id(), shard.slots(), List.of(new Server(pair.host(), pair.port()))) : shard;
     }
 
     /**

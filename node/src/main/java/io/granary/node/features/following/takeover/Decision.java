@@ -16,7 +16,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The decision of a runner that the cluster takes over: steps 4 and 5 of a {@link TakeOver}. It is stored in the home slot of the runner. */
+/**
+ * The decision of a runner that the cluster takes over: steps 4 and 5 of a {@link TakeOver}. It is stored in the home slot of the runner.
+ */
 final class Decision {
 
     private static final long POLL_NANOS = 500_000;
@@ -47,8 +49,8 @@ final class Decision {
     }
 
     /**
-     * For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. So the decision stays only
-     * if each server answers that it still refuses them. Without it, the runner acts like one that has missed the decision.
+     * For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. So the decision stays
+     * only if each server answers that it still refuses them. Without it, the runner acts like one that has missed the decision.
      */
     void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
         TakeOverDecision found = find(plan);
@@ -57,7 +59,8 @@ final class Decision {
             try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
                 doubted.compareAndSet(false, !upstream.refuses());
             } catch (IOException failure) {
-                services.log().notice("The decision to take over is revoked, because " + server + " cannot confirm it: " + failure.getMessage());
+                services.log().notice("The decision to take over is revoked, because " + server + " cannot confirm it: "
+                        + failure.getMessage());
                 doubted.set(true);
             }
         });

@@ -103,7 +103,8 @@ final class ShardWrites implements AutoCloseable {
     private void requireOnePrimary(List<Server> remembered) throws IOException {
         for (Server server : unreached(Stream.concat(remembered.stream(), listedReplicas().stream()).distinct().toList())) {
             if (isPromoted(server)) {
-                throw new IOException("the old side has two primaries: the replica " + server + " was promoted, and the cluster still follows "
+                throw new IOException("the old side has two primaries: the replica " + server
+                        + " was promoted, and the cluster still follows "
                         + primary.server() + ". Try again when one of them is a replica of the other, or is shut down");
             }
         }

@@ -31,8 +31,8 @@ import java.util.function.Function;
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
  * between. Then the next runner searches for the decision before it follows the upstream ({@link TakeOverRecovery}). If there is one, and
  * the upstream still refuses writes, it does step 5. Otherwise it lets the upstream accept writes again. Step 4 ends only when this node is
- * surely the owner of the slot and its replicas have the decision. Once a process has begun step 4, it goes back only if an operator stops the
- * plan.
+ * surely the owner of the slot and its replicas have the decision. Once a process has begun step 4, it goes back only if an operator stops
+ * the plan.
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
@@ -170,7 +170,8 @@ final class TakeOver {
         requireSlots(sides);
         for (Side side : sides) {
             if (!side.link.follows(side.upstream.primary().id())) {
-                throw new IOException(side.upstream.primary().server() + " has restarted or failed over, and the cluster does not have its data");
+                throw new IOException(side.upstream.primary().server()
+                        + " has restarted or failed over, and the cluster does not have its data");
             }
             if (!new Deadline(services.clock(), lateNanos).await(POLL_NANOS, () -> side.link.hasReached(side.upstream.offset()), closed)) {
                 throw new IOException("the last changes of " + side.upstream.primary().server() + " did not arrive in time");

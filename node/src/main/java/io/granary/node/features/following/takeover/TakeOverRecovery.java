@@ -47,7 +47,9 @@ final class TakeOverRecovery {
         this.closed = closed;
     }
 
-    /** Keeps recoveries and other take-overs away until {@link #endTurn}. Waits a moment for a recovery; returns false if that is too short. */
+    /**
+     * Keeps recoveries and other take-overs away until {@link #endTurn}. Waits a moment for a recovery; returns false if that is too short.
+     */
     boolean takeTurn() throws IOException {
         try {
             return turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS);

@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a runner may undo a {@link TakeOver} that an earlier one has begun. It may have been elected although it has missed the decision. So the
- * nodes must confirm that the plan is in force, and that they take no order from a former runner.
+ * Whether a runner may undo a {@link TakeOver} that an earlier one has begun. It may have been elected although it has missed the decision.
+ * So the nodes must confirm that the plan is in force, and that they take no order from a former runner.
  *
  * <p>The runner's own shard, in which the former runner has failed, need not answer: it ends the plan only after an owner of another shard
  * ({@code PlanChanges}), if there is one.
@@ -43,7 +43,8 @@ final class UndoCheck {
         List<NodeView> others = view.nodes().stream().filter(node -> !node.id().equals(myself.id())).toList();
         boolean onlyOwner = others.stream().allMatch(node -> view.ownedBy(node).isEmpty());
         Map<String, String> failures = new ConcurrentSkipListMap<>();
-        Parallel.atEach(others.stream().filter(node -> onlyOwner || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
+        Parallel.atEach(others.stream().filter(node -> onlyOwner
+                || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
             try {
                 confirm(node, myself);
             } catch (IOException failure) {

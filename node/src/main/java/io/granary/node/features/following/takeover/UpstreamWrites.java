@@ -215,7 +215,9 @@ final class UpstreamWrites implements AutoCloseable {
         }
     }
 
-    /** Runs requests, and returns the end of the replication log after them. Without a pause, no client writes, so they need no transaction. */
+    /**
+     * Runs requests, and returns the end of the replication log after them. Without a pause, no client writes, so they need no transaction.
+     */
     private long offsetAfter(List<String[]> requests) throws IOException {
         // Valkey has no redis_mode
         boolean clustered = "1".equals(facts.get("cluster_enabled"));

@@ -38,7 +38,8 @@ final class DecompressionTest {
     @Test
     void aDamagedStreamIsAnError() throws IOException {
         try (Decompression stream = of(new byte[] {-1, -1, -1})) {
-            assertThatThrownBy(() -> stream.read(ByteBuffer.allocate(10))).isInstanceOf(IOException.class).hasMessageContaining("is damaged");
+            assertThatThrownBy(() -> stream.read(ByteBuffer.allocate(10))).isInstanceOf(IOException.class)
+                    .hasMessageContaining("is damaged");
         }
     }
 }

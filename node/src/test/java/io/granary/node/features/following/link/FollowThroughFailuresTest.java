@@ -119,7 +119,8 @@ class FollowThroughFailuresTest {
         SlotMoves.move(source, cluster.node(1), 0, LAST_MOVED_SLOT);
         // the source deletes the slots in the background, and KEYS shows their keys until then
         try (Connection former = Connection.to(source.port())) {
-            await().until(() -> former.ask("KEYS", "*").items().stream().allMatch(key -> Slot.of(key.text().getBytes(UTF_8)) > LAST_MOVED_SLOT));
+            await().until(() -> former.ask("KEYS", "*").items().stream()
+                    .allMatch(key -> Slot.of(key.text().getBytes(UTF_8)) > LAST_MOVED_SLOT));
         }
     }
 

@@ -180,7 +180,8 @@ class HiddenTakeOverTest {
 
     /** A cluster with a complete copy, whose runner has lost the connection to its replica. */
     private EmbeddedCluster follow(SourceNode source, int shards) {
-        EmbeddedCluster cluster = machines.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
+        EmbeddedCluster cluster =
+                machines.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
         source.ask("SET", "key", "value");
         source.followWith(cluster);
         source.awaitEqual(cluster);

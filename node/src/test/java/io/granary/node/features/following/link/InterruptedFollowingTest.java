@@ -51,7 +51,8 @@ class InterruptedFollowingTest {
 
             cluster.node(1).pause();
             await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> assertThat(ask(cluster.node(0), "INFO"))
-                    .contains("following_up:0", "following_problem:node 127.0.0.1:" + cluster.node(1).port() + " of this cluster: no reply in time"));
+                    .contains("following_up:0",
+                            "following_problem:node 127.0.0.1:" + cluster.node(1).port() + " of this cluster: no reply in time"));
             cluster.node(1).resume();
             source.awaitEqual(cluster);
 

@@ -36,7 +36,8 @@ class KeptCopyTest {
 
     private static EmbeddedCluster server(String... directives) {
         return EmbeddedCluster.unformed(1, Stream.concat(
-                Stream.of("--cluster-enabled", "no", "--save", "", "--repl-diskless-sync-delay", "0"), Stream.of(directives)).toArray(String[]::new));
+                Stream.of("--cluster-enabled", "no", "--save", "", "--repl-diskless-sync-delay", "0"), Stream.of(directives))
+                .toArray(String[]::new));
     }
 
     private void follow(String... directivesOfSource) {
@@ -117,7 +118,8 @@ class KeptCopyTest {
         ask(source, "FLUSHALL");
         ask(source, "CLUSTER", "RESET", "HARD");
         ask(source, "CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-        await().during(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofSeconds(1)).until(() -> copiedKeys() > 0);
+        await().during(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofSeconds(1))
+                .until(() -> copiedKeys() > 0);
         awaitStatus(HELD, "--copy-again");
         long kept = copiedKeys();
 
@@ -161,7 +163,8 @@ class KeptCopyTest {
         ask(source, "CONFIG", "SET", "rdb-key-save-delay", "1000000");
         ask(source, "SWAPDB", "0", "0");
         awaitStatus("\"newCopies\":1");
-        await().during(Duration.ofSeconds(3)).atMost(Duration.ofSeconds(5)).pollInterval(Duration.ofMillis(500)).until(() -> copiedKeys() == KEYS);
+        await().during(Duration.ofSeconds(3)).atMost(Duration.ofSeconds(5)).pollInterval(Duration.ofMillis(500))
+                .until(() -> copiedKeys() == KEYS);
         assertThat(status(runner)).contains("\"phase\":\"copying\"", "\"incomplete\":false");
 
         source.stop();

@@ -25,7 +25,8 @@ final class ReserveTest {
             offset += bytesPerSecond;
             reserve.told(new Primary(new Server("eu", 7001), Map.of(
                     "master_repl_offset", Long.toString(offset), "repl_backlog_size", Long.toString(600 * MB),
-                    "distant_limit_hard", Long.toString(256 * MB), "distant_limit_soft", Long.toString(soft), "distant_limit_seconds", "60")), nanos);
+                    "distant_limit_hard", Long.toString(256 * MB), "distant_limit_soft", Long.toString(soft), "distant_limit_seconds",
+                    "60")), nanos);
         }
     }
 

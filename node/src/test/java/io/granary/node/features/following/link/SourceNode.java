@@ -40,7 +40,8 @@ record SourceNode(TestNode node, Connection client) implements AutoCloseable {
     }
 
     void followWith(EmbeddedCluster cluster) {
-        assertThat(OneRequest.ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(node.port()))).isEqualTo("OK");
+        assertThat(OneRequest.ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(node.port())))
+                .isEqualTo("OK");
     }
 
     /** Waits until the copy is complete, and the primaries have the present values of this node. They need {@code DEBUG}. */
