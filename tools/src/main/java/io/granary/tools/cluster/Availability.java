@@ -62,8 +62,10 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
         if (problem.is(ProblemCode.STANDALONE_UNSERVED)) {
             return true;
         }
-        SlotSet elsewhere = standaloneSlots(node).minus(node.slots()).minus(unserved);
-        return problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) ? !elsewhere.isEmpty() && !node.ok() : problem.isOneOf(OF_CONNECTIONS)
+        // a node that is cut off still claims the slots that its successor serves
+        SlotSet served = standaloneSlots(node).minus(unserved);
+        SlotSet elsewhere = served.minus(node.slots());
+        return problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) ? !served.isEmpty() && !node.ok() : problem.isOneOf(OF_CONNECTIONS)
                 && survey.involved(problem).stream().anyMatch(owner -> owner.runs() && owner.slots().intersects(elsewhere));
     }
 }

@@ -79,6 +79,17 @@ class OperatorTest extends WithOperator {
     }
 
     @Simulated
+    void theStandalonePortOfAReplacedOwnerIsNamedWhileItIsCutOff() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            new Fault(Kind.BOOT, 0, false, 0).strike(site);
+            new Fault(Kind.PARTITION, 0, true, 0).strike(site);
+            repair(site, clients, operator(site));
+        }
+    }
+
+    @Simulated
     void aHangingDiskIsNamedIfItPreventsAnElection() throws IOException {
         try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
             Clients clients = new Clients(site);
