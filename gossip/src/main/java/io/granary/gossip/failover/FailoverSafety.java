@@ -51,6 +51,11 @@ public final class FailoverSafety {
         return reelection;
     }
 
+    /** Whether this primary has no lease because a replica may have replaced it. */
+    public boolean isContested() {
+        return lease.isContested();
+    }
+
     /** Why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that. */
     public String exclusionRefusal() {
         return exclusion.refusal();

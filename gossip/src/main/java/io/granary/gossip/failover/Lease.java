@@ -115,6 +115,12 @@ public final class Lease {
         agreedEpoch = electionEpoch;
     }
 
+    /** Whether a replica may have replaced this primary without its consent. */
+    boolean isContested() {
+        Node me = state.myself;
+        return UnresolvedElections.bars(me, me.configEpoch) && me.contestedEpoch != agreedEpoch;
+    }
+
     /** To be called after every input, after the view was updated. Reports the end of the lease if it has changed. */
     void step() {
         forgetOldPromises();
@@ -168,7 +174,7 @@ public final class Lease {
         if (state.data.behind || state.recalls()) {
             return Long.MIN_VALUE;
         }
-        if (UnresolvedElections.bars(me, me.configEpoch) && me.contestedEpoch != agreedEpoch) {
+        if (isContested()) {
             return NO_PROMISE_MS;
         }
         int size = 1;

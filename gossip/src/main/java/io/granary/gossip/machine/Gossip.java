@@ -22,7 +22,6 @@ import io.granary.gossip.failover.OwnRole;
 import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.ReplicaMigration;
 import io.granary.gossip.failover.ShardSplit;
-import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.Calm;
 import io.granary.gossip.members.ClusterHealth;
@@ -192,7 +191,7 @@ public final class Gossip {
         return new Hindrances(
                 isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
                 health.confirming() || me.isVoter() && state.recalls(),
-                me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(), safety.exclusionRefusal(),
+                me.isVoter() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided());
     }
 

@@ -191,7 +191,9 @@ final class FinalDecisionTest extends GrantedSlots {
     @Test
     void theReplicaOfAnEarlierOwnerGetsNoVoteForSlotsWhoseLaterMoveIsOpen() {
         leaveALaterMoveOpen();
+        // both know the later claim, and would tell it
         hood.separate(sourcesReplica, target);
+        hood.separate(sourcesReplica, targetsReplica);
         sourcesReplica.start();
         replicate(sourcesReplica, 0);
         hood.pass(1000);
