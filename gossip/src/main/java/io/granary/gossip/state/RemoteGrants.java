@@ -137,9 +137,13 @@ public final class RemoteGrants {
         return slots;
     }
 
-    /** This node has been elected and takes over the open grants of its shard. They are removed here. */
+    /**
+     * This node has been elected and takes over the open grants of its shard. They are removed here. A grant is over if its holder and its
+     * target now belong to one shard.
+     */
     public List<SlotGrant> inherit() {
-        List<SlotGrant> taken = beforeMyElection(SlotGrant::holder);
+        List<SlotGrant> taken = beforeMyElection(SlotGrant::holder).stream()
+                .filter(grant -> !isOf(grant.target(), state.myself.shard())).toList();
         byJob.values().removeIf(grant -> isOf(grant.holder(), state.myself.shard()));
         return taken;
     }

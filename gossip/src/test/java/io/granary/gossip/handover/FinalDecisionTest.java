@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.granary.gossip.HandOvers;
 import io.granary.gossip.Input;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.SlotGrant;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
@@ -53,6 +54,20 @@ final class FinalDecisionTest extends GrantedSlots {
         restartWith(target, new OpenHandOver(Stage.CLAIM, JOB, SLOTS, source.id(), epoch));
         hood.pass(500);
         assertThat(target.sent).isNotEmpty().allMatch(message -> message.header().slots().containsAll(SLOTS));
+    }
+
+    /** A source that has given all its slots away becomes a replica of the target. Its grant may still be in some files. */
+    @Test
+    void aFormerSourceThatReplacesItsTargetInheritsNoGrant() {
+        target.stop();
+        restartWith(targetsReplica, List.of(new SlotGrant(targetsReplica.id(), "cd".repeat(20), target.id(), 1, SlotSet.of(5000))));
+
+        awaitElection(targetsReplica, 0);
+        hood.pass(3000);
+
+        assertThat(targetsReplica.view.isMine(5000)).isTrue();
+        assertThat(targetsReplica.log).noneMatch(line -> line.contains("may have granted"));
+        assertThat(targetsReplica.view.handOvers().frozen()).isEqualTo(SlotSet.EMPTY);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.SlotGrant;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.nodesfile.NodesFile;
@@ -122,12 +123,17 @@ abstract class GrantedSlots {
 
     /** Restarts a machine as if it had stored these hand-overs. */
     static void restartWith(Machine machine, OpenHandOver... open) {
+        restartWith(machine, List.of(), open);
+    }
+
+    /** As the other method, with further grants that the machine has heard of. */
+    static void restartWith(Machine machine, List<SlotGrant> heard, OpenHandOver... open) {
         machine.stop();
         NodesFile file = ((NodesFile.Loaded) NodesFile.load(machine.disk, null)).file();
         machine.disk = new NodesFile(
                 file.nodes(), file.migrating(), file.importing(), file.currentEpoch(), file.lastVoteEpoch(), file.contested(),
-                List.of(open), file.abandoned(), file.grants(), file.arrivals(), file.newcomer())
-                .text().getBytes(StandardCharsets.ISO_8859_1);
+                List.of(open), file.abandoned(), Stream.concat(file.grants().stream(), heard.stream()).toList(), file.arrivals(),
+                file.newcomer()).text().getBytes(StandardCharsets.ISO_8859_1);
         machine.start();
     }
 
