@@ -82,7 +82,8 @@ public final class ClusterProblems implements ProblemSource {
         List<String> silent = addresses(view.nodes().stream().filter(node -> isSilent(node) && !view.ownedBy(node).isEmpty()));
         int reachable = view.size() - silent.size();
         if (reachable <= view.size() / 2) {
-            report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(false),
+            // a primary that waits for its replica counts as failed, but still renews the leases of the others
+            report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(lease.leads() && !lease.isMissed()),
                     "serves no client, because it reaches only " + reachable + " of " + view.size() + " primaries").with(silent));
         }
         if (hindrances.behind()) {

@@ -11,6 +11,7 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +38,12 @@ final class Clients {
     /** @param everywhere whether all nodes of its shard have had the key on their disks */
     private record Write(String key, int slot, boolean standalone, boolean everywhere) {}
 
-    private record Attempt(SlotSet slots, boolean read, boolean written) {}
+    private record Attempt(SlotSet slots, boolean read, boolean written) {
+
+        boolean served() {
+            return read && written;
+        }
+    }
 
     /**
      * What clients get.
@@ -102,6 +108,7 @@ final class Clients {
         String name = "key-" + numbers++;
         List<CompletableFuture<Attempt>> atShards = Stream.of(SlotSet.ALL.minus(moving), moving).filter(among -> !among.isEmpty())
                 .flatMap(among -> each(server -> atOwner(server, among, name, lasting)).stream()).toList();
+        List<SimulatedServer> withPort = site.answering();
         List<CompletableFuture<Attempt>> atPorts = each(server -> attempt(
                 site.standalonePort(server), new Write(name + "-" + server.port(), STANDALONE_SLOT, true, false), SlotSet.EMPTY, lasting));
         SlotSet readable = SlotSet.EMPTY;
@@ -113,8 +120,9 @@ final class Clients {
         if (site.answering().stream().anyMatch(Clients::refusesMovingKey)) {
             writable = writable.minus(SlotSet.of(Fault.MOVED_SLOT));
         }
-        boolean standalone = atPorts.stream().map(CompletableFuture::join).toList().stream()
-                .allMatch(attempt -> attempt.read && attempt.written);
+        List<Attempt> ofPorts = atPorts.stream().map(CompletableFuture::join).toList();
+        boolean standalone = ofPorts.stream().anyMatch(Attempt::served) && IntStream.range(0, ofPorts.size())
+                .allMatch(i -> ofPorts.get(i).served() || isUnseen(withPort.get(i)));
         return new Experience(Slot.COUNT - readable.size(), readable.size() - writable.size(), standalone);
     }
 
@@ -149,6 +157,19 @@ final class Clients {
             return false;
         } catch (IOException refusal) {
             return String.valueOf(refusal.getMessage()).contains("interrupted");
+        }
+    }
+
+    /**
+     * Whether {@code status} cannot speak of the node's standalone port. The node may be a new one that {@code add-node} has refused. Or
+     * its event loop hangs in a write to the disk, while that of the standalone port still accepts connections.
+     */
+    private static boolean isUnseen(SimulatedServer server) {
+        try {
+            Site.call(server.port(), "PROBLEMS");
+            return server.view().size() == 0 && server.view().nodes().size() == 1;
+        } catch (IOException failure) {
+            return failure instanceof SocketTimeoutException;
         }
     }
 
