@@ -106,7 +106,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         return offset <= ObsoleteFiles.CLAIM ? ReplicationStatus.NO_EPOCH : replication.dataset().epochOf(id, offset);
     }
 
-    long offset() {
+    @Override
+    public long offset() {
         return replication.offset();
     }
 

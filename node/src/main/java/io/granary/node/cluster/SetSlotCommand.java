@@ -11,6 +11,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
+import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.NodeThreads;
@@ -38,6 +39,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With a write quorum, no client is redirected to the target before each node that may lead this shard has the open slot on its disk.
  * The primary holds the slot until it has stored the change. A replica acknowledges the request ({@link SlotNews}) when it has done so.
+ * The reply to MIGRATING waits for the lease and the quorum, as that to a write does. So a tool may go on at a successor.
  */
 final class SetSlotCommand implements AutoCloseable {
 
@@ -279,17 +282,34 @@ final class SetSlotCommand implements AutoCloseable {
             throw Errors.err("too many slots are being set, try again later");
         }
         BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        Consumer<Output.Answer> answering = wish.verb().equals("MIGRATING") && condition.writeQuorum()
+                ? asWrite(call.session(), client) : answer -> answer(client, answer);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
         if (!mayLoseKeys && !news.hasReaders()) {
             CompletableFuture<Output.Answer> ordered = tellAndMake(wish);
-            ordered.thenRun(Uncaught.reporting(() -> answer(client, ordered.resultNow())));
+            ordered.thenRun(Uncaught.reporting(() -> answering.accept(ordered.resultNow())));
             return;
         }
         try {
-            worker.execute(() -> answer(client, mayLoseKeys ? open(wish) : carryOut(wish)));
+            worker.execute(() -> answering.accept(mayLoseKeys ? open(wish) : carryOut(wish)));
         } catch (RejectedExecutionException _) {
             answer(client, new Output.Answer(0, null, "ERR the server is shutting down"));
         }
+    }
+
+    private Consumer<Output.Answer> asWrite(ClientSession session, BlockedClient client) {
+        int term = session.suspension().term();
+        return answer -> {
+            if (answer.error() != null) {
+                answer(client, answer);
+            } else if (client.claim()) {
+                long offset = services.replicas().offset();
+                client.reply(term, reply -> {
+                    session.profile().lastWriteOffset(offset);
+                    reply.ok();
+                }, () -> { });
+            }
+        };
     }
 
     private static void answer(BlockedClient client, Output.Answer answer) {

@@ -12,6 +12,9 @@ public interface SlotReplicas {
     /** Appends a request about a slot to the stream. Redirects wait for it as for a write. Returns false while a replica takes over. */
     boolean tell(byte[] request, int slot);
 
+    /** The end of the stream. */
+    long offset();
+
     /** Waits until all replicas that keep up have confirmed the requests. Returns false after the timeout. Not for an event loop. */
     boolean awaitAll(long timeoutMs);
 }

@@ -164,6 +164,11 @@ final class CommandBench implements ClusterServices {
     public SlotReplicas replicas() {
         return new SlotReplicas() {
             @Override
+            public long offset() {
+                return 0;
+            }
+
+            @Override
             public boolean understandSlots() {
                 return false;
             }

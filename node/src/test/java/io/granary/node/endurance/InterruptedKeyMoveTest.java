@@ -93,6 +93,20 @@ class InterruptedKeyMoveTest {
         assertThat(p2.ask("EXISTS", KEY)).isEqualTo("0");
     }
 
+    /** Otherwise the tool would go on at the successor, where the slot is closed, and the target's claim would delete new keys there. */
+    @Simulated
+    void aReplacedSourceDoesNotConfirmThatTheSlotIsOpen() throws IOException {
+        start();
+        cluster.cutOff(p1, true);
+        cluster.await("R1 is elected", () -> r1.view().myself().isPrimary());
+
+        assertThat(KeyByKeyMove.sets(p1, "MIGRATING", p2)).isFalse();
+
+        cluster.cutOff(p1, false);
+        cluster.await("P1 follows R1", () -> !p1.view().myself().isPrimary());
+        finish();
+    }
+
     @Simulated
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
