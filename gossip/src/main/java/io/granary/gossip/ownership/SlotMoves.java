@@ -180,7 +180,9 @@ public final class SlotMoves {
         if (node == primary() && unconfirmed.arrived(slot) && node == state.myself) {
             // The old owner claims the slot until it hears of this. Only a greater epoch makes all nodes accept the new
             // owner. They hear of it as soon as it is on disk.
-            if (!needsMajority(set) && epochs.bump()) {
+            if (needsMajority(set)) {
+                unconfirmed.tellWhenStored(slot);
+            } else if (epochs.bump()) {
                 state.notice("configEpoch updated after importing slot " + slot);
             } else {
                 messages.broadcastPong();

@@ -58,6 +58,9 @@ public final class UnconfirmedClaims {
     /** Whether a second question follows, so that a majority stores the owners that the first one has told ({@code KnownOwners}). */
     private boolean passesOn;
 
+    /** The save that has the slots in {@code OpenSlots.unstored}. */
+    private long storedFrom;
+
     public UnconfirmedClaims(ClusterState state, Messages messages, UnresolvedElections elections) {
         this.state = state;
         this.messages = messages;
@@ -102,6 +105,12 @@ public final class UnconfirmedClaims {
             asked.remove(slot);
         }
         return source != null;
+    }
+
+    /** If this node forgot a claim that only the source's shard has heard, no node would claim the slot. */
+    void tellWhenStored(int slot) {
+        state.open.unstored = state.open.unstored.plus(SlotSet.of(slot));
+        storedFrom = state.out.nextGeneration();
     }
 
     /** Whether a majority has yet to confirm this primary's claim of a slot. If so, the voters are asked without delay. */
@@ -184,7 +193,7 @@ public final class UnconfirmedClaims {
                 asked.add(slot);
             }
         });
-        if (!asked.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch) {
+        if (!asked.isEmpty() && state.open.unstored.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch) {
             askedMs = state.nowMs;
             boolean quorum = state.settings.replicas().writeQuorum();
             passesOn = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.isVoter());
@@ -205,6 +214,13 @@ public final class UnconfirmedClaims {
 
     /** To be called after every input. Notes the claims that a majority has confirmed. */
     public void step() {
+        if (!state.open.unstored.isEmpty() && state.out.isStored(storedFrom)) {
+            state.open.unstored = SlotSet.EMPTY;
+            messages.broadcastPong();
+            if (confirmation == null && state.myself.isPrimary()) {
+                ask();
+            }
+        }
         if (confirmation == null || !confirmation.step()) {
             return;
         }

@@ -107,7 +107,7 @@ public final class KnownOwners {
 
     private long fingerprint(Node owner, SlotSet abandoned) {
         long[] hash = {mix(mix(0, owner.id.hex().hashCode()), owner.configEpoch)};
-        SlotSet unclaimed = owner == state.myself ? state.handOver.untold : abandoned;
+        SlotSet unclaimed = owner == state.myself ? state.handOver.untold.plus(state.open.unstored) : abandoned;
         owner.slots().minus(unclaimed).forEachRange((first, end) -> hash[0] = mix(mix(hash[0], first), end));
         return hash[0];
     }

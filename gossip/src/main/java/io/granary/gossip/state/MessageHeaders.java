@@ -28,7 +28,7 @@ final class MessageHeaders {
     /** The slots that this node may tell others a node owns. Slots that the owner has stopped claiming are left out. */
     SlotSet claimsOf(Node owner) {
         SlotSet claimed = owner.slots().minus(state.abandoned());
-        return owner == state.myself ? claimed.minus(state.handOver.untold) : claimed;
+        return owner == state.myself ? claimed.minus(state.handOver.untold).minus(state.open.unstored) : claimed;
     }
 
     BusHeader next() {

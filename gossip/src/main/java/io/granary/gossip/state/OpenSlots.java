@@ -18,6 +18,9 @@ public final class OpenSlots {
     /** Whether this primary asks the voters about slots that have arrived key by key, and add or remove a voter. */
     public boolean changesVoters;
 
+    /** Slots that have arrived key by key under a write quorum. This primary claims them only when its nodes file has them. */
+    public SlotSet unstored = SlotSet.EMPTY;
+
     /** Whether this node may have the only copy of keys, even if its shard has no slots. */
     public boolean mayHaveKeys() {
         return !migrating.isEmpty() || !importing.isEmpty() || !stray.isEmpty();

@@ -107,6 +107,22 @@ class InterruptedKeyMoveTest {
         finish();
     }
 
+    /** After a crash, the source's shard would leave the slot to a target that does not know of its claim. */
+    @Simulated
+    void theTargetTellsItsClaimOnlyWhenItIsOnDisk() throws IOException {
+        start();
+        assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
+        p2.disk().hang(false);
+
+        assertThat(KeyByKeyMove.sets(p2, "NODE", p2)).isFalse();
+
+        assertThat(p2.view().isMine(DurableCluster.SLOT)).isTrue();
+        assertThat(r1.view().isOfMyShard(DurableCluster.SLOT)).isTrue();
+        p2.disk().recover();
+        cluster.await("R1 knows the claim", () -> !r1.view().isOfMyShard(DurableCluster.SLOT));
+        writers.checkWholeCluster();
+    }
+
     @Simulated
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
