@@ -44,6 +44,8 @@ public final class FlushUndo implements NodeFeature {
 
     /** The node gives the keys up when less than this part of the machine's memory is available. */
     private static final int SPARE_SHARE = 16;
+    /** In a container, the keys go so long before requests are refused. Clients go on writing until the keys are freed. */
+    private static final long MARGIN_BYTES = 48L << 20;
     /**
      * Above this part of the machine's memory, or above {@code maxmemory}, the node keeps only the largest flush. Some programs flush again
      * and again.
@@ -224,7 +226,7 @@ public final class FlushUndo implements NodeFeature {
     private boolean isMemoryNeeded() {
         long region = keyspace.memory().size();
         return condition.loading() || condition.awaitsData() || availableBytes.getAsLong() < memoryBytes / SPARE_SHARE
-                || keyspace.memory().pageBytes() > region - region / 4;
+                || !condition.processMemory().hasRoom(MARGIN_BYTES) || keyspace.memory().pageBytes() > region - region / 4;
     }
 
     @Override
