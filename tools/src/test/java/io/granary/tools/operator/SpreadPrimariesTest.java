@@ -89,7 +89,10 @@ class SpreadPrimariesTest extends WithOperator {
         call(0, "CONFIG", "SET", "replica-priority", 0);
         call(5, "CONFIG", "SET", "cluster-replica-no-failover", "yes");
         assertStays("bbc");
-        call(5, "CONFIG", "SET", "cluster-replica-no-failover", "no", "replica-priority", 101);
+        call(5, "CONFIG", "SET", "replica-priority", 101);
+        // the other nodes hear of a priority on the bus, but ask for the rest
+        assertStays("bbc");
+        call(5, "CONFIG", "SET", "cluster-replica-no-failover", "no");
         assertStays("bbc");
         call(5, "CONFIG", "SET", "replica-priority", 100);
         awaitPrimaries("bca");
