@@ -3,6 +3,7 @@ package io.granary.gossip.ownership;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.HigherEpoch;
+import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -63,7 +64,10 @@ public final class SlotMoves {
                 && request instanceof OperatorRequest.SetSlotNode set && state.node(set.owner()) == state.myself;
     }
 
-    /** Whether this primary cannot beat the owner of a slot that it imports yet. If so, it asks the voters for a greater epoch. */
+    /**
+     * Whether this primary cannot beat the owner of a slot that it imports yet. If so, it asks the voters for a greater epoch. It also
+     * waits while a replica may replace it, because that replica would not claim the slot.
+     */
     public boolean awaitEpoch(int slot) {
         Node owner = state.owner(slot);
         if (owner == null || owner == state.myself || !state.open.importing.containsKey(slot)) {
@@ -72,7 +76,8 @@ public final class SlotMoves {
         if (state.myself.configEpoch <= owner.configEpoch) {
             higher.want();
         }
-        return state.storedConfigEpoch <= owner.configEpoch;
+        return state.storedConfigEpoch <= owner.configEpoch || state.data.behind || state.recalls()
+                || UnresolvedElections.bars(state.myself, state.myself.configEpoch);
     }
 
     /** See {@link UnconfirmedClaims#awaitMajority}. */

@@ -123,6 +123,23 @@ class InterruptedKeyMoveTest {
         writers.checkWholeCluster();
     }
 
+    /** Its replica may take over without the slot, which the source has then given up. */
+    @Simulated
+    void aTargetThatWaitsForItsReplicaClaimsNothing() throws IOException {
+        start();
+        DurableNode r2 = cluster.newReplica("R2", p2);
+        cluster.awaitCountedReplicas();
+        assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
+        DurableCluster.fail(List.of(p2, r2), true);
+        p2.start();
+
+        assertThat(KeyByKeyMove.sets(p2, "NODE", p2)).isFalse();
+
+        assertThat(p1.view().isMine(DurableCluster.SLOT)).isTrue();
+        r2.start();
+        finish();
+    }
+
     @Simulated
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
