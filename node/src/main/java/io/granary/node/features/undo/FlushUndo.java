@@ -226,7 +226,8 @@ public final class FlushUndo implements NodeFeature {
     private boolean isMemoryNeeded() {
         long region = keyspace.memory().size();
         return condition.loading() || condition.awaitsData() || availableBytes.getAsLong() < memoryBytes / SPARE_SHARE
-                || !condition.processMemory().hasRoom(MARGIN_BYTES) || keyspace.memory().pageBytes() > region - region / 4;
+                || !condition.processMemory().hasRoom(Math.min(MARGIN_BYTES, flushed.bytes()))
+                || keyspace.memory().pageBytes() > region - region / 4;
     }
 
     @Override
