@@ -85,7 +85,8 @@ public final class Promises {
                 && unresolved.mayGiveWord()
                 && !state.handOver.abstains
                 && !state.recalls()
-                && ownsWhatItClaims(primary, ping);
+                // the source cannot have heard of a claim that is not stored
+                && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unstored)));
         if (!given) {
             return 0;
         }
