@@ -125,9 +125,9 @@ public final class Gossip {
         return state.data.newcomer;
     }
 
-    /** Whether this node knows no other one, or all of them have failed. */
+    /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */
     public boolean isAlone() {
-        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing());
+        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing() && node.dataReceivedMs == 0);
     }
 
     private Gossip(Node myself, NodesFile.@Nullable Loaded loaded, GossipSettings settings, RandomGenerator random) {

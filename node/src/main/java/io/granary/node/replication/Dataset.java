@@ -324,11 +324,12 @@ public final class Dataset {
         if (!behind && !branches) {
             return;
         }
+        boolean served = !behind;
         keyspace.lockAll();
         try {
             ReplicationPoint file = begunAt;
             if (file != null) {
-                if (history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
+                if (!served && history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
                     // the ID of the start has named no write, and the second ID stays that of the file
                     history.unrename();
                 }
@@ -337,6 +338,10 @@ public final class Dataset {
             behind = false;
         } finally {
             keyspace.unlockAll();
+        }
+        if (served) {
+            // a standby or a backup may already read the log
+            tell("no other node answers, and the history has a new name");
         }
     }
 

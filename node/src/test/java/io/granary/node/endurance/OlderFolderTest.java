@@ -121,6 +121,23 @@ class OlderFolderTest {
         cluster.await("P1 serves", () -> p1.ask("GET", "{b}").equals("new"));
     }
 
+    /** A node that has restarted before it joined has a branch of its own. Its replica still has the keys when their slot has left. */
+    @Simulated
+    void theReplicaOfADrainedPrimaryCopiesItsNewShard() {
+        start();
+        DurableNode p4 = cluster.newNode("P4");
+        p4.kill();
+        p4.start();
+        cluster.await("P4 joins", () -> cluster.joins(p4));
+        DurableNode r4 = cluster.newReplica("R4", p4);
+        write("old");
+        cluster.await("P4 has the slot", () -> cluster.movesTo(p4));
+
+        cluster.await("P1 has the slot", () -> p1.view().isMine(DurableCluster.SLOT) || cluster.movesTo(p1));
+
+        cluster.await("R4 has the data of P1", () -> p1.id().equals(r4.view().myself().primary()) && cluster.isWhole());
+    }
+
     /** A primary without slots does not wait for its replica, whose log is longer only by pings. */
     @Simulated
     void aPrimaryWithoutSlotsTakesItsReplicaBack() {

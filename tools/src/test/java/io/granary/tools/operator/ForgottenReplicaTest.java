@@ -313,7 +313,8 @@ class ForgottenReplicaTest extends WithOperator {
 
     private static void awaitReplicaOf(SimulatedServer owner, SimulatedServer follower) {
         await().until(() -> owner.view().myself().isPrimary()
-                && Site.call(follower.port(), "INFO", "replication").text().contains("master_link_status:up"));
+                && Site.call(follower.port(), "INFO", "replication").text().contains("master_link_status:up")
+                && Site.call(follower.port(), "INFO", "persistence").text().contains("\nloading:0"));
     }
 
     private static String valueAt(SimulatedServer node) throws IOException {
