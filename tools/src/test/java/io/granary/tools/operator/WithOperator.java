@@ -2,6 +2,7 @@ package io.granary.tools.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
@@ -63,7 +64,10 @@ abstract class WithOperator {
         Pause.ms(2L * site.nodeTimeoutMs());
         Experience before = clients.work(true);
         for (int comparison = 1; ; comparison++) {
+            List<SimulatedServer> primaries = primaries(site);
             Run status = operator.ask("status");
+            // the CLI asks one node after the other, so it can miss both nodes of a planned failover
+            boolean failedOver = !primaries.equals(primaries(site));
             if (agrees(status.out(), before)) {
                 return status;
             }
@@ -72,10 +76,14 @@ abstract class WithOperator {
             if (agrees(status.out(), after)) {
                 return status;
             }
-            assertThat(!after.equals(before) && comparison < COMPARISONS)
+            assertThat((failedOver || !after.equals(before)) && comparison < COMPARISONS)
                     .as("clients get %s, but the first line says: %s", after, status.out().lines().findFirst().orElseThrow()).isTrue();
             before = after;
         }
+    }
+
+    private static List<SimulatedServer> primaries(Site site) {
+        return site.answering().stream().filter(server -> server.view().myself().isPrimary()).toList();
     }
 
     private static boolean agrees(String status, Experience experience) {
