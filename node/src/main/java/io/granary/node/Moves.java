@@ -27,6 +27,7 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 peers.changes(), storage.memoryGuard(), peers.nodes(), peers.connector(), node::allocator, base.names(), base.faults(),
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);
+        copies.replication().onRoleChange(migrations::roleChanged);
         copies.replicas().onSync(peers.cluster()::replicaSyncs);
         copies.replication().dataset().onReplacing(peers.cluster()::replacingData);
         copies.replication().dataset().onSwap(peers.cluster()::replacedData);

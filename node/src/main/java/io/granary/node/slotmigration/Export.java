@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Export implements Runnable {
 
+    static final String NOT_OWNED = "Slots are no longer owned by myself";
+
     /**
      * If fewer bytes than this wait to be sent, and the last SYNC was answered within the time below, writes are paused for the
      * hand-over.
@@ -157,7 +159,7 @@ final class Export implements Runnable {
                 disconnect();
             }
         } else if (!steps.owns(job.slots())) {
-            giveUp(JobState.FAILED, "Slots are no longer owned by myself");
+            giveUp(JobState.FAILED, NOT_OWNED);
         } else if (since != 0 && services.clock().nanos() - since > settings.patienceNanos()) {
             giveUp(JobState.FAILED, "Timed out after too long with no interaction");
         }

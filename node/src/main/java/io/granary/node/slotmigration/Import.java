@@ -38,6 +38,7 @@ final class Import implements StreamSource {
     private static final String REPLICAS_BEHIND = "The replicas of the target are too far behind";
     private static final String NOT_SAFE = "The data are not safe at the target in time: check its disk and its replicas";
     static final String CONNECTION_LOST = "Connection lost to source";
+    static final String NO_PRIMARY = "This node is no primary any more";
     private static final String OUT_OF_MEMORY = "Ran out of memory (OOM) during slot import";
     private static final String NO_ROOM = OUT_OF_MEMORY + ": the keys do not fit into maxmemory. Raise it, or move fewer slots";
     /** The commands without keys that the stream may contain. */
@@ -487,7 +488,7 @@ final class Import implements StreamSource {
             return;
         }
         if (!steps.view().myself().isPrimary()) {
-            fail("This node is no primary any more");
+            fail(NO_PRIMARY);
             return;
         }
         NodeView owner = steps.owner(job.slots());

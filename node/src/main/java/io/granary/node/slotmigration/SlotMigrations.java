@@ -374,6 +374,17 @@ public final class SlotMigrations implements AutoCloseable {
         imports.values().forEach(each -> each.fail("Data was flushed"));
     }
 
+    /**
+     * Ends all migrations if this node has become a replica. It may lead again before the next {@link #tick}, and its successor may have
+     * removed imported keys meanwhile.
+     */
+    public void roleChanged() {
+        if (services.condition().replica()) {
+            exports.values().forEach(export -> export.giveUp(JobState.FAILED, Export.NOT_OWNED));
+            imports.values().forEach(each -> each.fail(Import.NO_PRIMARY));
+        }
+    }
+
     /** Stops all threads. Granted slots stay granted. */
     @Override
     public void close() {

@@ -71,6 +71,37 @@ class AbandonedImportTest {
         }
     }
 
+    /** No regular check of the import sees the target as a replica. The primary in between removes the keys that have arrived. */
+    @Simulated(seeds = 8)
+    void aTargetThatLeadsAgainAtOnceDoesNotGoOnWithItsImport() throws IOException {
+        try (DurableCluster cluster = new DurableCluster(1000)) {
+            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            KeyWriters writers = new KeyWriters(cluster);
+            assertThat(cluster.p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "50000")).isTrue();
+            cluster.moveUntil(cluster.p2, "-> snapshotting");
+            cluster.await("keys have arrived", () -> !keysOfSlot(cluster.p2).equals("0"));
+
+            leadQuickly(replica);
+            assertThat(replica.ask("SET", "{c}between", "1")).isEqualTo("OK");
+            leadQuickly(cluster.p2);
+
+            assertThat(cluster.p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "0")).isTrue();
+            cluster.await("the slot has moved", () -> cluster.movesTo(cluster.p2));
+            writers.checkWholeCluster();
+        }
+    }
+
+    private static void leadQuickly(DurableNode node) {
+        for (int ms = 0; !node.view().myself().isPrimary(); ms++) {
+            assertThat(ms).as("milliseconds until %s leads", node).isLessThan(10_000);
+            if (ms % 20 == 0) {
+                node.ask("CLUSTER", "FAILOVER");
+            }
+            Pause.ms(1);
+        }
+    }
+
     @Simulated
     void aTargetThatRestartsAfterItsClaimShowsTheSameKeysAsItsReplica() {
         restartTargetsShard("Claiming slots", 100);
