@@ -180,15 +180,21 @@ final class Applications {
         if (!place.standalone()) {
             return client.ask(place, Stream.of(List.of(INFO), requests, List.of(INFO)).flatMap(List::stream).toList());
         }
-        List<Frame> replies = new ArrayList<>(client.ask(Place.HOME, List.of(INFO, Content.read(Place.HOME))));
-        if (replies.size() < 2 || replies.removeLast().isError()) {
+        List<Frame> replies = new ArrayList<>(infoOfOwner(client));
+        if (replies.isEmpty()) {
             return List.of();
         }
         replies.addAll(client.ask(place, requests));
         if (replies.size() > requests.size()) {
-            replies.addAll(client.ask(Place.HOME, List.of(INFO)));
+            replies.addAll(infoOfOwner(client));
         }
         return replies;
+    }
+
+    /** Empty if the node does not own the standalone server. Then it passes requests on, and the owner may have another role. */
+    private static List<Frame> infoOfOwner(Client client) {
+        List<Frame> replies = client.ask(Place.HOME, List.of(INFO, Content.read(Place.HOME)));
+        return replies.size() < 2 || replies.getLast().isError() ? List.of() : List.of(replies.getFirst());
     }
 
     private void readCopy(Client client, Place place, Role role) {
