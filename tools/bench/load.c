@@ -1,12 +1,11 @@
 /*
  * A client that sends GETs and SETs for random keys to a server or a cluster on 127.0.0.1, and notes how long each request takes.
  *
- *   load [-c CLIENTS] [-k KEYS] [-d LEAST_BYTES] [-D MOST_BYTES] [-s PERCENT_OF_SETS] [-e SECONDS] [-p PIPELINE | -r RATE] [-f] [-o] PORT
+ *   load [-c CLIENTS] [-k KEYS] [-d VALUE_BYTES] [-s PERCENT_OF_SETS] [-p PIPELINE | -r RATE] [-f] [-o] PORT
  *
  *   -p  each client sends so many requests, and the next ones when all are answered
  *   -r  all clients together send so many requests a second, without waiting for replies. The time of a request begins when it was due.
  *       So a server that stops for a second is charged with all requests of this second
- *   -e  each SET has a random expiry of at most so many seconds
  *   -f  sets each key once, and ends
  *   -o  the cluster has one shard, so MOVED names the owner of all slots. A node may end if it has no unanswered requests
  *
@@ -61,7 +60,7 @@ struct connection {
     long skipped_bytes;
 };
 
-static long clients = 50, keys = 1000000, least_bytes = 64, most_bytes, set_percent = 25, expiry_seconds, pipeline = 1, rate;
+static long clients = 50, keys = 1000000, value_bytes = 64, set_percent = 25, pipeline = 1, rate;
 static bool fills, one_shard;
 
 static int epoll;
@@ -186,7 +185,7 @@ static struct connection *encode(int client, struct request *request) {
     char key[WORDS_BYTES];
     sprintf(key, "key:%012ld", request->key);
     struct connection *connection = connection_of(client, ports[1] ? owners[slot_of(key)] : 0);
-    size_t needed = connection->written + WORDS_BYTES + most_bytes;
+    size_t needed = connection->written + WORDS_BYTES + value_bytes;
     if (needed > connection->capacity) {
         connection->capacity = 2 * needed;
         connection->output = allocated(realloc(connection->output, connection->capacity));
@@ -195,12 +194,8 @@ static struct connection *encode(int client, struct request *request) {
     if (request->value_bytes < 0) {
         at += sprintf(at, "*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n", KEY_BYTES, key);
     } else {
-        at += sprintf(at, "*%d\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", expiry_seconds ? 5 : 3, KEY_BYTES, key, request->value_bytes);
+        at += sprintf(at, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", KEY_BYTES, key, request->value_bytes);
         at = stpcpy(mempcpy(at, values + request->key % VALUE_BYTES_MAX, request->value_bytes), "\r\n");
-        if (expiry_seconds) {
-            long seconds = 1 + random() % expiry_seconds;
-            at += sprintf(at, "$2\r\nEX\r\n$%d\r\n%ld\r\n", snprintf(NULL, 0, "%ld", seconds), seconds);
-        }
     }
     connection->written = at - connection->output;
     STAILQ_INSERT_TAIL(&connection->unanswered, request, next);
@@ -211,7 +206,7 @@ static struct connection *begin(int client, int64_t due) {
     struct request *request = allocated(malloc(sizeof *request));
     request->due = due;
     request->key = fills ? begun : random() % keys;
-    request->value_bytes = fills || random() % 100 < set_percent ? least_bytes + random() % (most_bytes - least_bytes + 1) : -1;
+    request->value_bytes = fills || random() % 100 < set_percent ? value_bytes : -1;
     unanswered++;
     unanswered_of[client]++;
     begun++;
@@ -330,14 +325,12 @@ static void read_input(void) {
 }
 
 static void read_options(int count, char **arguments) {
-    for (int option; (option = getopt(count, arguments, "c:k:d:D:s:e:p:r:fo")) != -1; ) {
+    for (int option; (option = getopt(count, arguments, "c:k:d:s:p:r:fo")) != -1; ) {
         switch (option) {
             case 'c': clients = atol(optarg); break;
             case 'k': keys = atol(optarg); break;
-            case 'd': least_bytes = atol(optarg); break;
-            case 'D': most_bytes = atol(optarg); break;
+            case 'd': value_bytes = atol(optarg); break;
             case 's': set_percent = atol(optarg); break;
-            case 'e': expiry_seconds = atol(optarg); break;
             case 'p': pipeline = atol(optarg); break;
             case 'r': rate = atol(optarg); break;
             case 'f': fills = true; break;
@@ -345,9 +338,8 @@ static void read_options(int count, char **arguments) {
             default: exit(2);
         }
     }
-    most_bytes = most_bytes ? most_bytes : least_bytes;
-    if (optind != count - 1 || clients < 1 || clients > CLIENTS_MAX || keys < 1 || keys > RAND_MAX || least_bytes < 0
-            || most_bytes < least_bytes || most_bytes > VALUE_BYTES_MAX || expiry_seconds < 0 || pipeline < 1 || rate < 0) {
+    if (optind != count - 1 || clients < 1 || clients > CLIENTS_MAX || keys < 1 || keys > RAND_MAX || value_bytes < 0
+            || value_bytes > VALUE_BYTES_MAX || pipeline < 1 || rate < 0) {
         fail("invalid options; see the comment of load.c");
     }
     ports[0] = atoi(arguments[optind]);

@@ -1,13 +1,19 @@
 """Servers and clusters on this machine, for scripts that change them while they measure."""
+import itertools
+import os
 import pathlib
+import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
-from pair import accepts, listens
+from processes import accepts, listens, version
 
+BIN = pathlib.Path(__file__).resolve().parents[2] / "bin"
 SLOTS = 16384
+PIPELINE = 1000
 STEP_SECONDS_MAX = 1800
 
 
@@ -56,6 +62,15 @@ class Node:
         self.stream.write(f"{' '.join(map(str, words))}\r\n".encode())
         self.stream.flush()
         return self._reply()
+
+    def send(self, requests):
+        """Sends requests in pipelines. Each is a line of words."""
+        requests = iter(requests)
+        while batch := list(itertools.islice(requests, PIPELINE)):
+            self.stream.write("".join(f"{request}\r\n" for request in batch).encode())
+            self.stream.flush()
+            for _ in batch:
+                self._reply()
 
     def _reply(self):
         line = self.stream.readline().decode().rstrip()
@@ -107,3 +122,21 @@ def cluster(stack, program, first_port, shards, spare=0, cores=None, directives=
 
     wait_until(lambda: all(map(formed, nodes)), "the cluster has formed")
     return nodes
+
+
+def replicated(stack, program, first_port, directives):
+    """The primary and the replica of a new cluster with one shard, after their rehearsals."""
+    primary, replica = cluster(stack, program, first_port, 1, spare=1, directives=directives)
+    replica.follow(primary)
+    primary.await_rehearsal()
+    replica.await_rehearsal()
+    return primary, replica
+
+
+def programs(peer):
+    """The two servers by their names, the peer first. This builds Granary if needed, which must not be a part of a measurement."""
+    found = [(version(program), program) for program in (peer, BIN / "granary-server")]
+    os.environ["GRANARY_NO_BUILD"] = "1"
+    # so that the stacks end the servers
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    return found

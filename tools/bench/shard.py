@@ -4,7 +4,7 @@ import json
 import os
 
 from nodes import SLOTS, Node, wait_until
-from pair import thread_times
+from processes import thread_times
 
 LOGIN = "AUTH app password"
 USER, RIGHTS = "ACL SETUSER app on >password &* +@all", "-@admin ~cache:* ~app:*"

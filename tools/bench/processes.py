@@ -1,0 +1,69 @@
+"""What Linux tells about the process of a server."""
+import contextlib
+import os
+import pathlib
+import re
+import socket
+import subprocess
+import time
+
+START_SECONDS_MAX = 300
+
+
+def cpu_seconds(pid):
+    """CPU time that a process has used."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return sum(map(int, fields[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
+def thread_times(pid):
+    """The nanoseconds for which each thread has run, by its ID and by whether it is a compiler."""
+    times = {}
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):
+            times[task.name, "Compiler" in (task / "comm").read_text()] = int((task / "schedstat").read_text().split()[0])
+    return times
+
+
+def resident_bytes(pid):
+    """Memory that a process holds."""
+    return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+
+def version(program):
+    """Name and version of a program that takes redis-server's arguments."""
+    printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
+    return f"{pathlib.Path(program).name} {re.search(r' v=([0-9.]+)', printed)[1]}"
+
+
+def accepts(port):
+    """Whether a server listens on a port of 127.0.0.1."""
+    with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
+        return True
+    return False
+
+
+def listens(process, port):
+    """Waits until a server accepts connections. False if it has ended instead."""
+    until = time.monotonic() + START_SECONDS_MAX
+    while process.poll() is None and time.monotonic() < until:
+        if accepts(port):
+            return True
+        time.sleep(0.1)
+    return False
+
+
+def await_server(port):
+    """Waits until a server answers on a port of 127.0.0.1."""
+    until = time.monotonic() + START_SECONDS_MAX
+    while True:
+        try:
+            with socket.create_connection(("127.0.0.1", port)) as client:
+                client.sendall(b"PING\r\n")
+                if client.recv(100) == b"+PONG\r\n":
+                    return
+        except OSError:
+            pass
+        if time.monotonic() > until:
+            raise SystemExit(f"no server answers on port {port}")
+        time.sleep(0.1)
