@@ -313,15 +313,17 @@ class ForgottenReplicaTest extends WithOperator {
 
     private static void awaitReplicaOf(SimulatedServer owner, SimulatedServer follower) {
         await().until(() -> owner.view().myself().isPrimary()
-                && Site.call(follower.port(), "INFO", "replication").text().contains("master_link_status:up")
-                && Site.call(follower.port(), "INFO", "persistence").text().contains("\nloading:0"));
+                && Site.call(follower.port(), "INFO", "replication").text().contains("master_link_status:up"));
     }
 
+    /** A new node answers LOADING when it hears that its cluster has other settings. That can be after its first sync. */
     private static String valueAt(SimulatedServer node) throws IOException {
         try (Connection client = Connection.raw(node.port())) {
-            client.ask("AUTH", Site.OLD_PASSWORD);
-            client.ask("READONLY");
-            return client.ask("GET", "key").text();
+            return await().until(() -> {
+                client.ask("AUTH", Site.OLD_PASSWORD);
+                client.ask("READONLY");
+                return client.ask("GET", "key").text();
+            }, value -> !value.startsWith("LOADING"));
         }
     }
 
