@@ -18,7 +18,7 @@ is_current() {
 
 build_if_needed() {
     if [ ! -f "$dist/lib/built" ]; then
-        build "building Granary, which takes a minute the first time"
+        build "building Granary, which takes a few minutes the first time"
     elif ! is_current; then
         build "the sources have changed: building Granary"
     fi
