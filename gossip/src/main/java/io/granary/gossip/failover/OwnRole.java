@@ -45,6 +45,9 @@ public final class OwnRole {
      */
     private boolean forkKnown;
 
+    /** Whether the next state of replication is the first one. It describes the files with which this node has started. */
+    private boolean starting = true;
+
     public OwnRole(ClusterState state, Messages messages, ManualFailover manual) {
         this.state = state;
         this.messages = messages;
@@ -113,7 +116,10 @@ public final class OwnRole {
             forkKnown = true;
             forkedAt = forkOf(me.primary);
         }
-        if (state.data.newcomer && (me.isReplica() ? inStep : !state.data.behind && !state.recalls())) {
+        // A replica confirms writes before its nodes file says that its first sync is over. Only data of this shard have an epoch.
+        boolean hasFilesOfShard = starting && status.epoch() != ReplicationStatus.NO_EPOCH;
+        starting = false;
+        if (state.data.newcomer && (me.isReplica() ? inStep || hasFilesOfShard : !state.data.behind && !state.recalls())) {
             state.data.newcomer = false;
             state.changedSoft();
         }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.FolderCopy;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +51,26 @@ class OlderFolderTest {
         requireNoService(LONG_MS);
 
         r1.start();
+        requireValue("old");
+    }
+
+    /** A new replica confirms writes before its nodes file says that the first sync is over. */
+    @Simulated
+    void aPrimaryWithoutDataFollowsAReplicaThatCrashedJustAfterItsFirstSync() throws IOException {
+        start("--cluster-replica-exclusion", "yes");
+        DurableNode r1 = cluster.newMember("R1");
+        p1.host().pause();
+        assertThat(cluster.follows(r1, p1)).isTrue();
+        String beforeSync = Files.readString(r1.nodesFile());
+        assertThat(beforeSync).contains("newcomer yes");
+        p1.host().resume();
+        write("old");
+
+        r1.kill(true);
+        Files.writeString(r1.nodesFile(), beforeSync);
+        p1.loseData();
+        cluster.startAllBut(List.of());
+
         requireValue("old");
     }
 
