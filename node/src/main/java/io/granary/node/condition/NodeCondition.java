@@ -166,7 +166,7 @@ public final class NodeCondition {
     }
 
     /** Counts how often the data has been replaced or the role has changed. */
-    int dataEra() {
+    public int dataEra() {
         return dataEra;
     }
 

@@ -49,6 +49,11 @@ public record LinkServices(
         return faults.threads();
     }
 
+    /** A number that changes with each change of the role. The view does not show that a primary was a replica a moment ago. */
+    public int term() {
+        return dispatch.get().condition().dataEra();
+    }
+
     /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
     public boolean awaitLease() {
         BooleanSupplier replica = () -> !view.get().myself().isPrimary();

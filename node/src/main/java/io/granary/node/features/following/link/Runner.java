@@ -54,6 +54,8 @@ public final class Runner implements AutoCloseable {
     private final Map<String, Link> links = new ConcurrentSkipListMap<>();
     private volatile boolean closed;
     private long tickedNanos;
+    /** The {@linkplain LinkServices#term term} in which this node was the runner last. */
+    private int term;
     /** When this node was the runner last. */
     private long wantedNanos;
     /** Whether there may be files of links. */
@@ -109,6 +111,12 @@ public final class Runner implements AutoCloseable {
             return;
         }
         wantedNanos = services.clock().nanos();
+        int now = services.term();
+        if (now != term) {
+            // another node may have been the runner since the last poll
+            rest(latest);
+            term = now;
+        }
         filesLeft = true;
         UpstreamKind kind = kinds.apply(latest);
         lastKind = kind;

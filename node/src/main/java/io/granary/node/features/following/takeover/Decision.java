@@ -28,6 +28,8 @@ final class Decision {
     private final Supplier<@Nullable FollowPlan> inForce;
     private final Predicate<FollowPlan> end;
     private final BooleanSupplier closed;
+    /** The {@linkplain LinkServices#term term} in which this node has begun as the runner. A decision holds only in this term. */
+    private volatile int term;
 
     /**
      * @param inForce the plan that this node follows now, or null
@@ -53,6 +55,7 @@ final class Decision {
      * only if each server answers that it still refuses them. Without it, the runner acts like one that has missed the decision.
      */
     void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
+        int begun = services.term();
         TakeOverDecision found = find(plan);
         AtomicBoolean doubted = new AtomicBoolean();
         Parallel.atEach(found == null ? List.of() : found.refusing(), services.faults(), server -> {
@@ -69,6 +72,7 @@ final class Decision {
                 store.revokeDecision();
             }
         }
+        term = begun;
     }
 
     /** Lets the cluster accept writes. The decision is stored. */
@@ -87,7 +91,7 @@ final class Decision {
                 // the lease comes second, because the wait also ends when a replica leaves to replace this node
                 boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
                 // checked last, because a node that stops has no replicas any more for which it would wait
-                if (closed.getAsBoolean() || !services.view().get().isMine(home)) {
+                if (closed.getAsBoolean() || !services.view().get().isMine(home) || services.term() != term) {
                     throw new IOException("this node has failed; another one completes the take-over or undoes it");
                 }
                 if (safe) {

@@ -172,7 +172,8 @@ class HiddenTakeOverTest {
 
             cluster.node(3).stop();
             heal(cluster);
-            await().atMost(LONG).pollInterval(POLL).until(() -> !runner.view().myself().isPrimary());
+            // it may become a primary again before it has looked at its role
+            await().atMost(LONG).pollInterval(Duration.ofMillis(1)).until(() -> !runner.view().myself().isPrimary());
             source.ask("SET", "late", "value");
             return runner;
         }
