@@ -6,8 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The state of this node's replication.
  *
  * @param offset the replication offset: the end of what a primary has written, or a replica has applied
- * @param epoch the config epoch in which the history began that this offset belongs to; {@link #NO_EPOCH} if that is not known, or
- *     if it is a history of another shard
+ * @param epoch the config epoch in which the history began that this offset belongs to, or {@link #NO_EPOCH}
  * @param silenceMs on a replica, the time since the last byte from its primary, or since the link broke if it is down; 0 on a
  *     primary
  * @param synced whether a replica has the data of a completed sync, perhaps with an earlier primary; true on a primary

@@ -32,6 +32,9 @@ public final class OwnRole {
     /** Replication may be told which primary to follow only when this save is on disk. */
     private long storedFrom;
 
+    /** The save which says that this node is no newcomer any more. */
+    private long settledFrom;
+
     /**
      * The offset of the new primary when this node began to follow it. Data of this node beyond that offset belongs to a
      * history that does not continue. So it does not count when replicas compare how much data they have.
@@ -44,9 +47,6 @@ public final class OwnRole {
      * for it. After a start it is not certain either: the files of a replica may be from before its last full sync.
      */
     private boolean forkKnown;
-
-    /** Whether the next state of replication is the first one. It describes the files with which this node has started. */
-    private boolean starting = true;
 
     public OwnRole(ClusterState state, Messages messages, ManualFailover manual) {
         this.state = state;
@@ -116,12 +116,10 @@ public final class OwnRole {
             forkKnown = true;
             forkedAt = forkOf(me.primary);
         }
-        // A replica confirms writes before its nodes file says that its first sync is over. Only data of this shard have an epoch.
-        boolean hasFilesOfShard = starting && status.epoch() != ReplicationStatus.NO_EPOCH;
-        starting = false;
-        if (state.data.newcomer && (me.isReplica() ? inStep || hasFilesOfShard : !state.data.behind && !state.recalls())) {
+        if (state.data.newcomer && (me.isReplica() ? inStep : !state.data.behind && !state.recalls())) {
             state.data.newcomer = false;
-            state.changedSoft();
+            settledFrom = state.out.nextGeneration();
+            state.changedDurably();
         }
         state.data.replication = state.data.newcomer ? ReplicationStatus.UNLINKED : status;
         if (!state.data.behind) {
@@ -145,6 +143,11 @@ public final class OwnRole {
                 }
             }
         }
+    }
+
+    /** Whether this node is a newcomer, or would be one after a crash. */
+    public boolean isNewcomer() {
+        return state.data.newcomer || !state.out.isStored(settledFrom);
     }
 
     /** Whether replication already follows this node's present primary. If not, its status may be about the former one. */

@@ -51,8 +51,6 @@ final class SimulatedReplication {
     /** The config epoch in which the history of the data began, and the number of writes before it. */
     private long historyEpoch = ReplicationStatus.NO_EPOCH;
     private int historyStart;
-    /** The shard of that history; null if it has no epoch. */
-    private String historyShard;
 
     SimulatedReplication(SimulatedNode node, Timeline timeline, SimulatedNetwork network, RandomGenerator random) {
         this.node = node;
@@ -159,7 +157,6 @@ final class SimulatedReplication {
     /** The node has begun to lead. Only durable data keep the epoch of their history here; the others are compared by offsets. */
     void beginHistory(long epoch) {
         historyEpoch = durable ? epoch : ReplicationStatus.NO_EPOCH;
-        historyShard = durable ? shard() : null;
         historyStart = writes.size();
     }
 
@@ -217,14 +214,9 @@ final class SimulatedReplication {
 
     ReplicationStatus status() {
         long silenceMs = following == null ? 0 : heardMs < 0 ? Long.MAX_VALUE : timeline.nowMs() - heardMs;
-        long epoch = historyShard != null && historyShard.equals(shard()) ? historyEpoch : ReplicationStatus.NO_EPOCH;
         return new ReplicationStatus(
-                offset(), epoch, silenceMs, true, following == null || linked, following == null ? null : counted,
+                offset(), historyEpoch, silenceMs, true, following == null || linked, following == null ? null : counted,
                 quorum == null ? ReplicationStatus.NO_EPOCH : quorum.silentEpoch());
-    }
-
-    private String shard() {
-        return node.view().myself().shard();
     }
 
     void promote() {
@@ -284,7 +276,6 @@ final class SimulatedReplication {
         }
         if (writes.size() >= primary.replication().historyStart) {
             historyEpoch = durable ? primary.replication().historyEpoch : ReplicationStatus.NO_EPOCH;
-            historyShard = durable ? primary.replication().historyShard : null;
         }
         linked = true;
         heardMs = timeline.nowMs();

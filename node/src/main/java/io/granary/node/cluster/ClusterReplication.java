@@ -295,7 +295,10 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     @Override
     public void newcomer(boolean on) {
-        replication.dataset().newcomer(on);
+        if (on != replication.dataset().isNewcomer()) {
+            replication.dataset().newcomer(on);
+            replication.onDiskChanged();
+        }
     }
 
     @Override

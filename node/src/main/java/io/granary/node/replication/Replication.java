@@ -119,9 +119,11 @@ public final class Replication implements AutoCloseable {
         return dataset.history().offset();
     }
 
-    /** The offset of the last byte that is on disk; -1 without an append-only file. */
+    /** The offset of the last byte that is on disk; -1 without an append-only file. After a crash, no file of a newcomer would count. */
     long offsetOnDisk() {
-        return onDisk.getAsLong();
+        boolean newcomer = dataset.isNewcomer();
+        long offset = onDisk.getAsLong();
+        return newcomer ? Math.min(0, offset) : offset;
     }
 
     boolean syncsEachWrite() {

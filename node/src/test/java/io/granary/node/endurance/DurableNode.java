@@ -66,10 +66,6 @@ final class DurableNode extends EmbeddedMachine {
         disk().erase(folder, Set.of("log", "nodes.conf"));
     }
 
-    Path nodesFile() {
-        return folder.resolve("nodes.conf");
-    }
-
     /** Copies the folder of this node, which must be down. */
     FolderCopy copyFolder() {
         return FolderCopy.of(folder, disk());

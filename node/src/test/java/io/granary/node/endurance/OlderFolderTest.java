@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.FolderCopy;
+import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -54,20 +55,18 @@ class OlderFolderTest {
         requireValue("old");
     }
 
-    /** A new replica confirms writes before its nodes file says that the first sync is over. */
-    @Simulated
-    void aPrimaryWithoutDataFollowsAReplicaThatCrashedJustAfterItsFirstSync() throws IOException {
-        start("--cluster-replica-exclusion", "yes");
+    /** After a crash, the files of a new replica count only if its nodes file says that the first sync is over. */
+    @Simulated(seeds = 3)
+    void aPrimaryWithoutDataFollowsAReplicaThatCrashedJustAfterItsFirstConfirmation() throws IOException {
+        start("--cluster-replica-exclusion", "yes", "--repl-diskless-sync-delay", "0");
         DurableNode r1 = cluster.newMember("R1");
-        p1.host().pause();
-        assertThat(cluster.follows(r1, p1)).isTrue();
-        String beforeSync = Files.readString(r1.nodesFile());
-        assertThat(beforeSync).contains("newcomer yes");
-        p1.host().resume();
-        write("old");
+        try (Connection client = Connection.to(p1.port())) {
+            assertThat(client.ask("SET", "{b}", "old").text()).isEqualTo("OK");
+            assertThat(cluster.follows(r1, p1)).isTrue();
+            assertThat(client.ask("WAITAOF", "1", "1", "0").items().getLast()).isEqualTo(new Frame.IntegerFrame(1));
+        }
 
         r1.kill(true);
-        Files.writeString(r1.nodesFile(), beforeSync);
         p1.loseData();
         cluster.startAllBut(List.of());
 

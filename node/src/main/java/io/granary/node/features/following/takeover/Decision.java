@@ -75,6 +75,11 @@ final class Decision {
         term = begun;
     }
 
+    /** Whether this node is the runner, and was no replica since it has begun as such. */
+    boolean isRunner(FollowPlan plan) {
+        return !closed.getAsBoolean() && services.view().get().isMine(FollowPlan.home(plan.standaloneServer())) && services.term() == term;
+    }
+
     /** Lets the cluster accept writes. The decision is stored. */
     void complete(FollowPlan plan) throws IOException {
         services.awaitStored(REPLICAS_MS);
@@ -85,13 +90,12 @@ final class Decision {
 
     /** Waits until every later owner of the slot will know the decision. */
     private void awaitReplicas(FollowPlan plan) throws IOException {
-        int home = FollowPlan.home(plan.standaloneServer());
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
                 // the lease comes second, because the wait also ends when a replica leaves to replace this node
                 boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
                 // checked last, because a node that stops has no replicas any more for which it would wait
-                if (closed.getAsBoolean() || !services.view().get().isMine(home) || services.term() != term) {
+                if (!isRunner(plan)) {
                     throw new IOException("this node has failed; another one completes the take-over or undoes it");
                 }
                 if (safe) {

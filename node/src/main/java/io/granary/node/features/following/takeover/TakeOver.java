@@ -181,7 +181,7 @@ final class TakeOver {
 
     /** @param certain false if an earlier runner may have taken over */
     private void undo(FollowPlan plan, List<Side> sides, boolean certain) {
-        if (closed.getAsBoolean() || !services.view().get().isMine(FollowPlan.home(plan.standaloneServer()))) {
+        if (!decision.isRunner(plan)) {
             // the next runner does so, and may already have begun another take-over
             return;
         }
