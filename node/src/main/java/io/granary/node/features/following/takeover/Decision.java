@@ -25,6 +25,7 @@ final class Decision {
     private static final long REPLICAS_MS = 100;
 
     private final LinkServices services;
+    private final UndoCheck check;
     private final Supplier<@Nullable FollowPlan> inForce;
     private final Predicate<FollowPlan> end;
     private final BooleanSupplier closed;
@@ -36,8 +37,10 @@ final class Decision {
      * @param end lets all nodes accept writes; false if this has to be repeated. Throws a CommandException if the plan was stopped
      * @param closed whether this node stops
      */
-    Decision(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end, BooleanSupplier closed) {
+    Decision(LinkServices services, UndoCheck check, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end,
+            BooleanSupplier closed) {
         this.services = services;
+        this.check = check;
         this.inForce = inForce;
         this.end = end;
         this.closed = closed;
@@ -57,10 +60,13 @@ final class Decision {
     void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
         int begun = services.term();
         TakeOverDecision found = find(plan);
+        if (found != null) {
+            check.barFormerRunners();
+        }
         AtomicBoolean doubted = new AtomicBoolean();
         Parallel.atEach(found == null ? List.of() : found.refusing(), services.faults(), server -> {
             try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
-                doubted.compareAndSet(false, !upstream.refuses());
+                doubted.compareAndSet(false, !upstream.refuses() || !upstream.keepsRefusing());
             } catch (IOException failure) {
                 services.log().notice("The decision to take over is revoked, because " + server + " cannot confirm it: "
                         + failure.getMessage());

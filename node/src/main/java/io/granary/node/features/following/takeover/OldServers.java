@@ -24,8 +24,8 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
 
     public OldServers(LinkServices services, PlanChanges plans) {
         this.services = services;
-        Decision decision = new Decision(services, services.following()::inForce, plans::end, () -> closed);
         undoCheck = new UndoCheck(services);
+        Decision decision = new Decision(services, undoCheck, services.following()::inForce, plans::end, () -> closed);
         recovery = new TakeOverRecovery(services, decision, undoCheck, () -> closed);
         takeOver = new TakeOver(services, decision, recovery, undoCheck, () -> closed);
     }

@@ -114,7 +114,7 @@ final class ShardWrites implements AutoCloseable {
         return UpstreamServers.isPromoted(server, primary.id(), plan, services);
     }
 
-    private void connectToReplicas() {
+    void connectToReplicas() {
         for (int i = 0; i < servers.size(); i++) {
             UpstreamWrites parent = servers.get(i);
             for (Server address : parent.replicas()) {
@@ -180,12 +180,21 @@ final class ShardWrites implements AutoCloseable {
         return servers.stream().filter(UpstreamWrites::canRefuse).map(UpstreamWrites::server).toList();
     }
 
-    /** Ends the pause, and fails unless the primary refuses a plain write and a script. */
+    /** Ends the pause, and fails unless the primary refuses a plain write and a script, and all servers keep refusing. */
     void proveRefusal() throws IOException {
         primary.resume();
         for (Frame reply : primary.probe()) {
             if (!isRefusal(reply)) {
                 throw new IOException(primary.server() + " should refuse writes, but answers one with " + reply.text());
+            }
+        }
+        for (UpstreamWrites each : servers) {
+            try {
+                if (!each.keepsRefusing()) {
+                    throw new IOException(each.server() + " accepts writes again; try again");
+                }
+            } catch (NodeConnection.Refusal _) {
+                // the user may not end connections, and conclude() warns of that
             }
         }
     }
@@ -216,9 +225,8 @@ final class ShardWrites implements AutoCloseable {
         }
     }
 
-    /** Prepares {@link #accept} for a runner that does not know what an earlier take-over has changed. */
-    void findReplicasToRepair(List<Server> remembered) {
-        connectToReplicas();
+    /** Names the replicas that {@link #accept} misses, for a runner that does not know what an earlier take-over has changed. */
+    void warnOfMissedReplicas(List<Server> remembered) {
         unreached(listedReplicas()).forEach(server -> warnOfRefusal(server, "this node cannot use it"));
         missing(remembered).forEach(server -> warnOfRefusal(server, "it is not connected to " + primary.server()));
     }

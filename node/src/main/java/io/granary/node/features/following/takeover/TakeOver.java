@@ -93,6 +93,7 @@ final class TakeOver {
             if (!gaps.isEmpty() && !writersStopped) {
                 throw Errors.err(String.join("; ", gaps) + ". Stop the applications that write, and add --writers-stopped");
             }
+            check.barFormerRunners();
             long waitedMs = moveWrites(plan, sides, gaps.isEmpty());
             atEach(sides, side -> side.upstream.conclude());
             return new Json()
@@ -115,10 +116,14 @@ final class TakeOver {
 
     /** Steps 1 to 5. Returns for how many milliseconds no side has accepted writes. */
     private long moveWrites(FollowPlan plan, List<Side> sides, boolean provable) throws IOException {
+        boolean clean = true;
+        for (Side side : sides) {
+            clean &= !side.upstream.primary().refuses();
+        }
         boolean full = sides.stream().anyMatch(side -> side.upstream.primary().pausesEverything());
         long begun = services.clock().nanos();
         long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
-        boolean clean = recovery.needed(plan);
+        recovery.needed();
         try {
             atEach(sides, side -> side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
             awaitAll(sides, late);
@@ -179,7 +184,7 @@ final class TakeOver {
         }
     }
 
-    /** @param certain false if an earlier runner may have taken over */
+    /** @param certain false if another runner may have taken over, because the upstream has refused writes before */
     private void undo(FollowPlan plan, List<Side> sides, boolean certain) {
         if (!decision.isRunner(plan)) {
             // the next runner does so, and may already have begun another take-over

@@ -63,11 +63,9 @@ final class TakeOverRecovery {
         turn.unlock();
     }
 
-    /** A take-over begins to change the upstream. Returns false if the upstream may still have the changes of an earlier one. */
-    boolean needed(FollowPlan plan) {
-        boolean wasClean = plan.equals(clean);
+    /** A take-over begins to change the upstream. */
+    void needed() {
         clean = null;
-        return wasClean;
     }
 
     /** A take-over has undone all its changes. */
@@ -153,14 +151,13 @@ final class TakeOverRecovery {
                 decision.complete(plan);
                 return;
             }
-            boolean checked = false;
             for (List<Server> shard : upstreams) {
                 try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
-                    if (!checked && upstream.primary().refuses()) {
+                    upstream.connectToReplicas();
+                    if (upstream.primary().refuses()) {
                         check.run(plan);
-                        checked = true;
                     }
-                    upstream.findReplicasToRepair(shard);
+                    upstream.warnOfMissedReplicas(shard);
                     upstream.accept();
                 }
             }

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.takeover;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.LinkServices;
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The runner's own shard, in which the former runner has failed, need not answer: it ends the plan only after an owner of another shard
  * ({@code PlanChanges}), if there is one.
  *
+ * <p>The undo itself may reach the upstream late. So a runner opens its connections there before the check. And a runner that completes a
+ * take-over first {@linkplain #barFormerRunners makes later checks fail}, and then {@linkplain UpstreamWrites#keepsRefusing ends the
+ * connections}.
+ *
  * <p>A node of release 0.2 cannot confirm. It could tell that it still follows, but would obey a late request of the former runner after
  * the undo. So the check fails until this node is upgraded or removed.
  */
@@ -26,6 +31,7 @@ final class UndoCheck {
 
     /** A take-over that an operator repeats waits for the check, so it must be short. */
     private static final int ANSWER_MS = 700;
+    private static final int OWNER_MS = 2000;
 
     private final LinkServices services;
     private volatile @Nullable Doubt doubt;
@@ -46,7 +52,7 @@ final class UndoCheck {
         Parallel.atEach(others.stream().filter(node -> onlyOwner
                 || !node.shard().equals(myself.shard())).toList(), services.faults(), node -> {
             try {
-                confirm(node, myself);
+                confirm(node, myself, ANSWER_MS);
             } catch (IOException failure) {
                 failures.put(node.address(), String.valueOf(failure.getMessage()));
             }
@@ -59,9 +65,27 @@ final class UndoCheck {
         }
     }
 
-    private void confirm(NodeView node, NodeView runner) throws IOException {
+    /** Lets another owner of slots confirm this runner. If there is none, former runners ask this node. */
+    void barFormerRunners() throws IOException {
+        ClusterView view = services.view().get();
+        List<NodeView> owners = view.nodes().stream().filter(node -> node != view.myself() && !view.ownedBy(node).isEmpty()).toList();
+        String reason = "they have failed";
+        for (NodeView owner : owners.stream().filter(node -> !node.is(NodeFlag.FAIL)).toList()) {
+            try {
+                confirm(owner, view.myself(), OWNER_MS);
+                return;
+            } catch (IOException failure) {
+                reason = owner.address() + ": " + failure.getMessage();
+            }
+        }
+        if (!owners.isEmpty()) {
+            throw new IOException("none of the other primaries confirms that this node may take over (" + reason + ")");
+        }
+    }
+
+    private void confirm(NodeView node, NodeView runner, int ms) throws IOException {
         try (NodeConnection connection = services.nodes().begin(node)) {
-            connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
+            connection.order(ms, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
         }
     }
 

@@ -262,6 +262,15 @@ final class UpstreamWrites implements AutoCloseable {
         return results;
     }
 
+    /**
+     * Whether the server refuses writes, and no undo of a former runner is on its way. Ends the connections of all other clients, because
+     * that of a runner looks like theirs.
+     */
+    boolean keepsRefusing() throws IOException {
+        connection.order("CLIENT", "KILL", "TYPE", "normal");
+        return refuses();
+    }
+
     /** Ends the pause. */
     void resume() throws IOException {
         if (pauses && !pausesEverything()) {

@@ -3,7 +3,6 @@ package io.granary.node.features.following.link;
 import static io.granary.node.features.following.link.SourceNode.status;
 import static io.granary.node.kit.OneRequest.ask;
 import static io.granary.node.kit.OneRequest.cli;
-import static io.granary.node.kit.OneRequest.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,6 +31,8 @@ class HiddenTakeOverTest {
     private static final int DELAY_MS = 100;
     /** Longer than a runner waits for a server. */
     private static final int CUT_MS = 40_000;
+    /** How often a runner reads the setting of the old server before it changes it back. */
+    private static final int READS_BEFORE_AN_UNDO = 3;
 
     private final Machines machines = new Machines();
 
@@ -102,8 +103,7 @@ class HiddenTakeOverTest {
 
     @Simulated
     void aDecisionIsNotCompletedWhileTheOldServerCannotBeAsked() throws IOException {
-        Host old = Simulation.newHost("old");
-        old.enter();
+        Host old = enterNewHost();
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
             EmbeddedNode runner = missTheUndo(source, cluster);
             machines.of(runner).host().cutTowards(old);
@@ -113,6 +113,54 @@ class HiddenTakeOverTest {
 
             await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
             assertThat(hasTakenOver(runner)).isFalse();
+        }
+    }
+
+    @Simulated
+    void aLateUndoHasNoEffectAfterTheDecisionWasCompleted() throws IOException {
+        Host old = enterNewHost();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            EmbeddedNode runner = replaceAfterTheDecision(source, cluster, old);
+            holdBackTheUndo(source, cluster, old);
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+
+            deliverTheUndoAfterTheTakeOver(source, cluster, old);
+        }
+    }
+
+    @Simulated
+    void aLateUndoHasNoEffectAlthoughItBeganAfterTheNextElection() throws IOException {
+        Host old = enterNewHost();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            EmbeddedNode runner = replaceAfterTheDecision(source, cluster, old);
+            hide(List.of(runner), cluster.nodes());
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+            // it looks at its role, and at the old server
+            Pause.ms(SILENT_MS);
+            holdBackTheUndo(source, cluster, old);
+            heal(cluster);
+
+            deliverTheUndoAfterTheTakeOver(source, cluster, old);
+        }
+    }
+
+    @Simulated
+    void aLateUndoHasNoEffectDuringTheNextTakeOver() throws IOException {
+        Host old = enterNewHost();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            EmbeddedNode runner = replaceAfterTheDecision(source, cluster, old);
+            holdBackTheUndo(source, cluster, old);
+            // with the data of its primary, the first runner loses its decision
+            heal(cluster);
+            await().atMost(LONG).pollInterval(POLL).until(runner::isInSync);
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source) && status(runner).contains("\"phase\":\"following\""));
+
+            machines.of(runner).host().delayMs(DELAY_MS);
+            try (Connection operator = Connection.to(runner.port())) {
+                operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
+                deliverTheUndoAfterTheTakeOver(source, cluster, old);
+            }
         }
     }
 
@@ -179,6 +227,42 @@ class HiddenTakeOverTest {
         }
     }
 
+    /** Returns the first runner, which still has its decision, and is a replica. The second one cannot reach the old server. */
+    private EmbeddedNode replaceAfterTheDecision(SourceNode source, EmbeddedCluster cluster, Host old) throws IOException {
+        try (Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode runner = cluster.node(0);
+            EmbeddedNode next = cluster.node(3);
+            machines.of(next).host().cutTowards(old);
+            beginTakeOver(source, cluster, operator);
+            hide(List.of(runner), cluster.nodes());
+            await().atMost(LONG).pollInterval(POLL).until(() -> next.view().myself().isPrimary());
+            cluster.nodes().stream().filter(other -> other != next).forEach(other -> machines.heal(runner.port(), other.port()));
+            await().atMost(LONG).pollInterval(POLL).until(() -> !runner.view().myself().isPrimary());
+            return runner;
+        }
+    }
+
+    /** Lets the second runner reach the old server until its check has passed. Its CONFIG SET stays in the network. */
+    private void holdBackTheUndo(SourceNode source, EmbeddedCluster cluster, Host old) {
+        Host host = machines.of(cluster.node(3)).host();
+        source.ask("CONFIG", "RESETSTAT");
+        host.delayMs(DELAY_MS);
+        host.healTowards(old);
+        await().atMost(LONG).pollInterval(Duration.ofMillis(DELAY_MS / 2)).until(
+                () -> source.ask("INFO", "commandstats").text().contains("cmdstat_config|get:calls=" + READS_BEFORE_AN_UNDO + ","));
+        host.cutTowards(old);
+        host.delayMs(0);
+        Pause.ms(2 * DELAY_MS);
+        assertThat(accepts(source)).isFalse();
+    }
+
+    private void deliverTheUndoAfterTheTakeOver(SourceNode source, EmbeddedCluster cluster, Host old) {
+        await().atMost(LONG).pollInterval(Duration.ofMillis(DELAY_MS / 10)).until(() -> hasTakenOver(cluster.node(1)));
+        machines.of(cluster.node(3)).host().healTowards(old);
+        Pause.ms(CUT_MS);
+        assertThat(accepts(source)).isFalse();
+    }
+
     /** A cluster with a complete copy, whose runner has lost the connection to its replica. */
     private EmbeddedCluster follow(SourceNode source, int shards) {
         EmbeddedCluster cluster =
@@ -213,6 +297,12 @@ class HiddenTakeOverTest {
         cluster.nodes().forEach(one -> cluster.nodes().forEach(other -> machines.heal(one.port(), other.port())));
     }
 
+    private static Host enterNewHost() {
+        Host host = Simulation.newHost("old");
+        host.enter();
+        return host;
+    }
+
     private static String connections(Connection node) {
         return String.valueOf(UpstreamServers.facts(node.ask("INFO", "stats").text()).get("total_connections_received"));
     }
@@ -222,6 +312,6 @@ class HiddenTakeOverTest {
     }
 
     private static boolean accepts(SourceNode source) {
-        return reply(source.node().port(), "CONFIG", "GET", "min-replicas-to-write").items().getLast().text().equals("0");
+        return source.ask("CONFIG", "GET", "min-replicas-to-write").items().getLast().text().equals("0");
     }
 }
