@@ -95,14 +95,27 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The tests run after the packaging, with the distribution: with its AOT caches, a process starts in a fraction of the time.
-                 The variables are for Testcontainers: no containers of its own, which would have to be pulled, and localhost even where
-                 this is a container. -->
+            <!-- The tests run after the packaging, with the distribution: with its AOT caches, a process starts in a fraction of the time. -->
             <id>default-test</id>
             <phase>integration-test</phase>
             <configuration>
               <forkCount>${granary.test.busy-forks}</forkCount>
+              <groups>(${granary.tags}) &amp; !containers</groups>
               <systemPropertyVariables><granary.dist>${granary.dist}</granary.dist></systemPropertyVariables>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Linux may give all containers together the same share of the cores as a single node of "granary up", which has its own
+                 session. Beside other tests, six containers would need minutes to start. So they run alone.
+                 The variables are for Testcontainers: no containers of its own, which would have to be pulled, and localhost even where
+                 this is a container. -->
+            <id>containers</id>
+            <phase>integration-test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <forkCount>1</forkCount>
+              <includes><include>**/docker/*Test.java</include></includes>
+              <groups>(${granary.tags}) &amp; containers</groups>
               <environmentVariables>
                 <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                 <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>

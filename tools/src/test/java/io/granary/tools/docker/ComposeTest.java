@@ -38,6 +38,7 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** The image and the compose file as users have them: one cluster, told from its first start to its end. */
 @Tag("system")
+@Tag("containers")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ComposeTest {
