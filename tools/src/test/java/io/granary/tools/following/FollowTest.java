@@ -178,7 +178,7 @@ class FollowTest {
 
             cluster.network().cut(leader.port(), replica.port());
             move.takeOverAndKill(0);
-            await().atMost(Move.PATIENCE).until(move::oldServerRefusesWrites);
+            await().atMost(Move.PATIENCE).ignoreExceptionsInstanceOf(IOException.class).until(move::oldServerRefusesWrites);
             NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
             // the lease ends, and the replica leaves, during the same wait of the leader
             await().pollInterval(Duration.ofMillis(1)).until(() -> NewCluster.ask(leader, "INFO", "lease").contains("write_lease_held:0"));

@@ -152,13 +152,13 @@ class TakeOverTest {
     private void stopDuringTakeOver(OldServer program, String stop) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start();
-            try (Line line = new Line(server.address()); Connection client = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
+            try (Line line = new Line(server.address())) {
                 Run.expecting(0, "follow", line.address().toString(), old.node());
                 line.before(PROOF, unchecked(() -> old.askCluster((Object[]) stop.split(" "))));
 
                 assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", "has stopped the following");
 
-                assertThat(client.text("SET", "key", "value")).isEqualTo("OK");
+                assertThat(server.ask("SET", "key", "value")).isEqualTo("OK");
             }
         }
     }

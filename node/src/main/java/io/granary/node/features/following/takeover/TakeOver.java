@@ -22,10 +22,10 @@ import java.util.function.Function;
  * <pre>
  * 1. the upstream lets all writes wait, for a limited time
  * 2. the cluster gets the changes up to the last write
- * 3. the upstream and its replicas refuse writes, and the runner proves this
+ * 3. the upstream and its replicas refuse writes, and end the connections of their clients; the runner proves the refusal
  * 4. the runner stores its decision in the cluster
  * 5. the cluster accepts writes
- * 6. the upstream ends the connections of its clients, and saves the refusal
+ * 6. the upstream ends the connections of its subscribers, and saves the refusal
  * </pre>
  *
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in

@@ -153,10 +153,10 @@ final class TakeOverRecovery {
             }
             for (List<Server> shard : upstreams) {
                 try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
+                    // only the second check counts. The first fails without a long wait for replicas, which would keep operators out
+                    checkIfRefusing(plan, upstream);
                     upstream.connectToReplicas();
-                    if (upstream.primary().refuses()) {
-                        check.run(plan);
-                    }
+                    checkIfRefusing(plan, upstream);
                     upstream.warnOfMissedReplicas(shard);
                     upstream.accept();
                 }
@@ -175,6 +175,12 @@ final class TakeOverRecovery {
             services.faults().report("the end of an earlier take-over", fault);
         } finally {
             turn.unlock();
+        }
+    }
+
+    private void checkIfRefusing(FollowPlan plan, ShardWrites upstream) throws IOException {
+        if (upstream.primary().refuses()) {
+            check.run(plan);
         }
     }
 }

@@ -51,6 +51,8 @@ final class UpstreamWrites implements AutoCloseable {
 
     /** False if the server does not allow the requests of a pause. */
     private boolean pauses = true;
+    /** Whether the connections of normal clients were ended. */
+    private boolean disconnected;
 
     UpstreamWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
         this.server = server;
@@ -267,7 +269,7 @@ final class UpstreamWrites implements AutoCloseable {
      * that of a runner looks like theirs.
      */
     boolean keepsRefusing() throws IOException {
-        connection.order("CLIENT", "KILL", "TYPE", "normal");
+        disconnectNormalClients();
         return refuses();
     }
 
@@ -285,8 +287,15 @@ final class UpstreamWrites implements AutoCloseable {
 
     /** Ends the connections of all other clients. Otherwise, workers in BRPOP and subscribers would wait here for ever. */
     void disconnectClients() throws IOException {
-        connection.order("CLIENT", "KILL", "TYPE", "normal");
+        if (!disconnected) {
+            disconnectNormalClients();
+        }
         connection.order("CLIENT", "KILL", "TYPE", "pubsub");
+    }
+
+    private void disconnectNormalClients() throws IOException {
+        connection.order("CLIENT", "KILL", "TYPE", "normal");
+        disconnected = true;
     }
 
     // ---- the way back

@@ -16,6 +16,7 @@ import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.Machines;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -279,7 +280,8 @@ class HiddenTakeOverTest {
     private void beginTakeOver(SourceNode source, EmbeddedCluster cluster, Connection operator) throws IOException {
         Thread.startVirtualThread(() -> machines.slowFor(cluster.node(0).port(), 10_000, DELAY_MS));
         operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
-        await().atMost(LONG).pollInterval(POLL).until(() -> !accepts(source));
+        // the take-over may end the connection that asks
+        await().atMost(LONG).pollInterval(POLL).ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> !accepts(source));
         try (Connection owner = Connection.to(cluster.node(1).port())) {
             String before = connections(owner);
             await().atMost(LONG).pollInterval(Duration.ofMillis(5)).until(() -> !connections(owner).equals(before));
