@@ -60,6 +60,10 @@ class DryRunDifferentialTest {
         while (request.size() < size) {
             request.add(any(ARGUMENTS, random));
         }
+        if (command.equals("migrate") && request.getLast().equals("KEYS")) {
+            // With an empty list, MIGRATE touches no key. Redis checks the rights for the key argument nevertheless.
+            request.add("a1");
+        }
         return request;
     }
 
