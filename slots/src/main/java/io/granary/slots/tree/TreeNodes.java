@@ -209,10 +209,23 @@ abstract class TreeNodes extends TreePath {
         long entry = entry(node, index);
         long next = entry + entryBytes;
         if (index == 0) {
-            Segments.copy(memory, entry + Node.KEY, memory, next + Node.KEY, kind.keyBytes);
+            passKey(entry, next, level);
         }
         Segments.copy(memory, next, memory, entry, (long) (children - index) * entryBytes);
         Node.children(memory, node, children);
+    }
+
+    /**
+     * Gives a key to an entry, and to the first entries of the nodes below it: searches, joins and copies rely on all of them. These nodes
+     * may belong to a snapshot, which reads no keys.
+     */
+    private void passKey(long from, long to, int level) {
+        long entry = to;
+        for (int below = level + 1; below < height; below++) {
+            entry = entry(Node.child(memory, entry), 0);
+            Segments.copy(memory, from + Node.KEY, memory, entry + Node.KEY, kind.keyBytes);
+        }
+        Segments.copy(memory, from + Node.KEY, memory, to + Node.KEY, kind.keyBytes);
     }
 
     /** Joins small nodes of the path with a neighbour, from a level upwards. */
