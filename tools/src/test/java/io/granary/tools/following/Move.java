@@ -33,6 +33,7 @@ final class Move implements AutoCloseable {
     static final int BACKLOG_BYTES = 16 * 1024;
     private static final int BACKLOG_CHANGES = 20;
     private static final int TIMEOUT_MS = 60_000;
+    private static final int SLOT_OF_B = 3300;
     private static final int BATCH = 1000;
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -144,8 +145,11 @@ final class Move implements AutoCloseable {
     }
 
     /** A server that has restarted from an earlier snapshot may have lost more than its last minute. Then the cluster waits. */
-    void allowNewCopy() {
+    void allowNewCopy() throws IOException {
         await().atMost(PATIENCE).until(() -> Run.of("following", cluster.any(), "--copy-again", "--yes").code() == 0 || copies() > 0);
+        // Until the new copy begins, the cluster reports its offset in the former history. Redis 6 counts from 0 again.
+        server.ask("SET", "{b}restarted", "yes");
+        await().atMost(PATIENCE).until(() -> "1".equals(NewCluster.ask(cluster.owner(SLOT_OF_B), "EXISTS", "{b}restarted")));
     }
 
     /** From now on, the server deletes an expired key only when a client asks for it. */

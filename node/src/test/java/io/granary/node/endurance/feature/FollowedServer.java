@@ -23,6 +23,8 @@ final class FollowedServer implements Feature {
 
     /** The standalone server that no other feature uses, counted from 1. */
     static final int LAST = StandaloneDatabases.SERVERS;
+    /** A cluster that follows has a marker in each slot. With the delay that plays choose for a few keys, a snapshot would take 33 s. */
+    static final List<String> FOR_MARKERS = List.of("--rdb-key-save-delay", "50");
 
     private static final int KEYS = 20;
     private static final long PATIENCE_SECONDS = 60;
@@ -36,6 +38,11 @@ final class FollowedServer implements Feature {
 
     FollowedServer(int standaloneServer) {
         server = standaloneServer;
+    }
+
+    @Override
+    public List<String> directives() {
+        return server == 0 ? FOR_MARKERS : List.of();
     }
 
     @Override

@@ -29,6 +29,11 @@ final class TakenOverServer implements Feature {
     private long attemptNanos;
 
     @Override
+    public List<String> directives() {
+        return FollowedServer.FOR_MARKERS;
+    }
+
+    @Override
     public void begin(ClusterClient client) throws IOException {
         server = OtherServer.start();
         client.use(LEADING_SLOT);
