@@ -172,6 +172,8 @@ abstract class TreeNodes extends TreePath {
      */
     final void removeEmptyLeaf() {
         if (head.leaves() == 1) {
+            // it has a node above it if there was no memory for a second leaf
+            removeLonelyRoots();
             return;
         }
         release(leaf);
@@ -217,7 +219,7 @@ abstract class TreeNodes extends TreePath {
 
     /**
      * Gives a key to an entry, and to the first entries of the nodes below it: searches, joins and copies rely on all of them. These nodes
-     * may belong to a snapshot, which reads no keys.
+     * may belong to a snapshot, which never reads the first key of a node.
      */
     private void passKey(long from, long to, int level) {
         long entry = to;

@@ -1,8 +1,10 @@
 package io.granary.slots.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +15,7 @@ class EmptiedTreeTest {
 
     private static final int ELEMENTS = 40_000;
     private static final int ELEMENTS_PER_LEAF = 8;
+    private static final int SMALL_REGION_BYTES = 16 << 20;
 
     private static MemorySegment text(int number) {
         return Layouts.nativeCopy(("element " + number).getBytes(StandardCharsets.US_ASCII));
@@ -35,6 +38,21 @@ class EmptiedTreeTest {
                 list.remove(0, 1);
             }
             assertThat(list.size()).isZero();
+        }
+    }
+
+    @Test
+    void aStreamThatHadNoMemoryForItsSecondLeafCanBeEmptied() {
+        try (TestSlot slot = new TestSlot(SMALL_REGION_BYTES)) {
+            IdTree stream = new IdTree(slot.memory, (_, _, _) -> 0);
+            stream.create(slot);
+            stream.addLeaf(1, 0, 10, 1);
+            assertThatThrownBy(() -> stream.addLeaf(2, 0, SMALL_REGION_BYTES, 1)).isInstanceOf(MemoryExhaustedException.class);
+            stream.seekFirst();
+            stream.removeLeaf();
+
+            stream.seekFirst();
+            assertThat(stream.hasLeaf()).isFalse();
         }
     }
 }
