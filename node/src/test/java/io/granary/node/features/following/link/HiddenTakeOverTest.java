@@ -33,7 +33,7 @@ class HiddenTakeOverTest {
     /** Longer than a runner waits for a server. */
     private static final int CUT_MS = 40_000;
     /** How often a runner reads the setting of the old server before it changes it back. */
-    private static final int READS_BEFORE_AN_UNDO = 3;
+    private static final int READS_BEFORE_AN_UNDO = 4;
 
     private final Machines machines = new Machines();
 
@@ -114,6 +114,23 @@ class HiddenTakeOverTest {
 
             await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
             assertThat(hasTakenOver(runner)).isFalse();
+        }
+    }
+
+    /** The next three tests could not fail if they held back another request than the undo. */
+    @Simulated
+    void aLateUndoHasItsEffectIfNoNodeTakesOver() throws IOException {
+        Host old = enterNewHost();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            replaceAfterTheDecision(source, cluster, old);
+            holdBackTheUndo(source, cluster, old);
+            Host sender = machines.of(cluster.node(3)).host();
+            sender.pause();
+            sender.healTowards(old);
+            Pause.ms(CUT_MS);
+            boolean undone = accepts(source);
+            sender.resume();
+            assertThat(undone).isTrue();
         }
     }
 
