@@ -146,7 +146,7 @@ public final class OwnRole {
     }
 
     /** Whether this node is a newcomer, or would be one after a crash. */
-    public boolean isNewcomer() {
+    public boolean isNewcomerOnDisk() {
         return state.data.newcomer || !state.out.isStored(settledFrom);
     }
 

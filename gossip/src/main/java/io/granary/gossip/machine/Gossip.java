@@ -120,9 +120,14 @@ public final class Gossip {
         return loaded != null;
     }
 
-    /** Whether this node has come from another shard, and its nodes file does not say yet that it has the data of the new one. */
+    /** Whether this node has come from another shard, and may still have the data of that shard. */
     public boolean isNewcomer() {
-        return role.isNewcomer();
+        return state.data.newcomer;
+    }
+
+    /** Whether this node has come from another shard, and its nodes file does not say yet that it has the data of the new one. */
+    public boolean isNewcomerOnDisk() {
+        return role.isNewcomerOnDisk();
     }
 
     /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */

@@ -294,11 +294,9 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void newcomer(boolean on) {
-        if (on != replication.dataset().isNewcomer()) {
-            replication.dataset().newcomer(on);
-            replication.onDiskChanged();
-        }
+    public void newcomer(boolean on, boolean onDisk) {
+        replication.dataset().newcomer(on);
+        replication.newcomerOnDisk(onDisk);
     }
 
     @Override

@@ -433,7 +433,7 @@ public final class GossipDriver {
             if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
                 hindrances = machine.hindrances();
             }
-            replication.newcomer(machine.isNewcomer());
+            replication.newcomer(machine.isNewcomer(), machine.isNewcomerOnDisk());
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
         }

@@ -77,8 +77,8 @@ interface ReplicationOrders {
     /** Lets a primary serve the data with which it has started, and its replicas too: no other node has more. */
     default void serveBehind(boolean alone) {}
 
-    /** Sets whether the data of this node may be those of another shard. */
-    default void newcomer(boolean on) {}
+    /** Sets whether the data of this node may be those of another shard, and whether its nodes file still says so. */
+    default void newcomer(boolean on, boolean onDisk) {}
 
     /** Lets replicas copy the data of this node: it waits for no node that has more. */
     default void admitReplicas() {}

@@ -99,10 +99,6 @@ public final class Dataset {
         newcomer = on;
     }
 
-    public boolean isNewcomer() {
-        return newcomer;
-    }
-
     /** Whether this replica has keys of its shard, and a write quorum promises that they are not lost. */
     boolean hasPromisedData() {
         return condition.writeQuorum() && !newcomer && files.claim(history.offset()) > ObsoleteFiles.CLAIM && keyspace.size() > 0;

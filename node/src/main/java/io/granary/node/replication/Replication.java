@@ -71,6 +71,7 @@ public final class Replication implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
     private volatile @Nullable HandOver handOver;
+    private volatile boolean newcomerOnDisk;
     private final PrimaryContact contact;
 
     public Replication(
@@ -121,9 +122,17 @@ public final class Replication implements AutoCloseable {
 
     /** The offset of the last byte that is on disk; -1 without an append-only file. After a crash, no file of a newcomer would count. */
     long offsetOnDisk() {
-        boolean newcomer = dataset.isNewcomer();
+        boolean newcomer = newcomerOnDisk;
         long offset = onDisk.getAsLong();
         return newcomer ? Math.min(0, offset) : offset;
+    }
+
+    /** Sets whether the nodes file says that the data may be those of another shard. For one thread. */
+    public void newcomerOnDisk(boolean on) {
+        if (on != newcomerOnDisk) {
+            newcomerOnDisk = on;
+            onDiskChanged();
+        }
     }
 
     boolean syncsEachWrite() {

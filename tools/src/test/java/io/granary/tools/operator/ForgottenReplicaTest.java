@@ -29,13 +29,17 @@ class ForgottenReplicaTest extends WithOperator {
     private SimulatedServer replica;
     private FolderCopy alone;
 
-    private void form(Setting setting) throws IOException {
+    private void formAlone(Setting setting) throws IOException {
         site = formed(setting, 1, 0);
         primary = site.servers().getFirst();
         Site.call(primary.port(), "SET", "key", "old");
         primary.terminate();
         alone = primary.copyFolder();
         primary.start();
+    }
+
+    private void form(Setting setting) throws IOException {
+        formAlone(setting);
         replica = addReplica();
         if (!setting.hasSwitch()) {
             granary(0, "promise " + primary.address() + " on");
@@ -164,6 +168,23 @@ class ForgottenReplicaTest extends WithOperator {
         meet();
 
         keepReplica();
+    }
+
+    @Simulated
+    void theWritesStayIfTheReplicaCannotSaveThatItsFirstSyncIsOver() throws IOException {
+        formAlone(Setting.PROMISE);
+        Site.call(primary.port(), "CONFIG", "SET", "repl-diskless-sync-delay", "5");
+        replica = site.newServer("", Site.OLD_PASSWORD);
+        String id = primary.view().myself().id().hex();
+        Site.call(primary.port(), "CLUSTER", "MEET", "127.0.0.1", replica.port());
+        await().ignoreExceptions().until(() -> Site.call(replica.port(), "CLUSTER", "REPLICATE", id).text().equals("OK"));
+        await().until(() -> Site.call(primary.port(), "INFO", "replication").text().contains("state=wait_bgsave"));
+        replica.fullDisk(true);
+        awaitReplicaOf(primary, replica);
+        writeLater();
+        assertThat(replica.folder().resolve("nodes.conf")).content().contains("newcomer yes");
+
+        setBack();
     }
 
     @Simulated
