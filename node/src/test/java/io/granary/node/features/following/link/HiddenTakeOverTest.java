@@ -60,6 +60,64 @@ class HiddenTakeOverTest {
     }
 
     @Simulated
+    void aFailedTakeOverOfTheNextRunnerUndoesNothingWhileSuchANodeIsHidden() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 5);
+                Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode next = cluster.node(5);
+            beginTakeOver(source, cluster, operator);
+            hide(List.of(cluster.node(0), cluster.node(1)), cluster.nodes());
+            assertThat(operator.frame().text()).contains("\"sourceRefusesWrites\":true");
+            await().atMost(LONG).pollInterval(POLL).until(() -> next.view().myself().isPrimary() && next.view().ok()
+                    && status(next).contains("\"phase\":\"following\""));
+
+            failAfterTheRefusal(source);
+            assertThat(ask(next, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("NOPERM");
+
+            assertThat(accepts(source)).isFalse();
+        }
+    }
+
+    /** No earlier runner has made the old server refuse writes, so no node can have taken over. */
+    @Simulated
+    void aFirstTakeOverThatFailsIsUndoneAlthoughANodeIsDown() {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            cluster.node(4).stop();
+            failAfterTheRefusal(source);
+
+            assertThat(ask(cluster.node(0), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("NOPERM");
+
+            assertThat(accepts(source)).isTrue();
+        }
+    }
+
+    /** The runner between the two may have taken over. The node that is down keeps all runners from finding that out. */
+    @Simulated
+    void aRunnerThatWasAReplicaMeanwhileLeavesTheUndoToTheCheck() throws IOException {
+        Host old = enterNewHost();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
+                Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode runner = cluster.node(0);
+            Host host = machines.of(runner).host();
+            cluster.node(4).stop();
+            failAfterTheRefusal(source);
+            host.delayMs(DELAY_MS);
+            operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
+            await().atMost(LONG).pollInterval(Duration.ofMillis(DELAY_MS / 10)).until(() -> !accepts(source));
+            host.cutTowards(old);
+            host.delayMs(0);
+
+            for (EmbeddedNode next : List.of(cluster.node(3), runner)) {
+                assertThat(ask(next, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+                await().atMost(LONG).pollInterval(POLL).until(() -> runner.view().myself().isPrimary() == (next == runner));
+            }
+            host.healTowards(old);
+
+            assertThat(operator.frame().text()).contains("NOPERM");
+            assertThat(accepts(source)).isFalse();
+        }
+    }
+
+    @Simulated
     void theRequestOfAReplacedRunnerEndsNoPlan() throws IOException {
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
                 Connection operator = Connection.to(cluster.node(0).port())) {
@@ -303,6 +361,11 @@ class HiddenTakeOverTest {
             String before = connections(owner);
             await().atMost(LONG).pollInterval(Duration.ofMillis(5)).until(() -> !connections(owner).equals(before));
         }
+    }
+
+    /** A take-over needs this command only when the old server already refuses writes. */
+    private static void failAfterTheRefusal(SourceNode source) {
+        source.ask("ACL", "SETUSER", "default", "-client|unpause");
     }
 
     private void hide(List<EmbeddedNode> hidden, List<EmbeddedNode> from) {
