@@ -20,7 +20,11 @@
         <include>THIRD-PARTY.md</include>
       </includes>
     </fileSet>
-    <!-- The licences of libraries whose jars have none. Those in "modules" also reach the jar of "testing". -->
+    <!-- The licences of libraries whose jars have none. Those in "modules" and "node" also reach the jar of "testing". -->
+    <fileSet>
+      <directory>${maven.multiModuleProjectDirectory}/node/src/main/resources/META-INF/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/modules/src/main/resources/META-INF/licenses</directory>
       <outputDirectory>licenses</outputDirectory>

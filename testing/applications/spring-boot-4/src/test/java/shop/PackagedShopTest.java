@@ -28,7 +28,7 @@ class PackagedShopTest {
         Path jar = Path.of(TestCluster.class.getProtectionDomain().getCodeSource().getLocation().toURI());
         assertThat(ModuleFinder.of(jar).find("io.granary.testing")).isPresent();
         try (JarFile content = new JarFile(jar.toFile())) {
-            assertThat(content.stream().map(ZipEntry::getName)).contains("META-INF/LICENSE");
+            assertThat(content.stream().map(ZipEntry::getName)).contains("META-INF/LICENSE", "META-INF/licenses/netty.txt");
         }
     }
 }
