@@ -101,7 +101,11 @@ public sealed interface Output {
     record Lease(long untilMs) implements Output {}
 
     /** The answer to an operator: {@code text} is what to reply, or null and {@code error} the whole error ("ERR ..."). */
-    record Answer(long number, @Nullable String text, @Nullable String error) implements Output {}
+    record Answer(long number, @Nullable String text, @Nullable String error) implements Output {
+
+        /** A client repeats CLUSTER SETSLOT if the error has these words. Released versions of the CLI and of the node rely on them. */
+        public static final String TRY_AGAIN = "try again";
+    }
 
     /** A line that an operator would act on. */
     record Log(Level level, String text) implements Output {}

@@ -36,7 +36,8 @@ final class Operators {
     private record Claim(long number, OperatorRequest request, OperatorRequest.SetSlot set, long untilMs) {}
 
     private static final long MAJORITY_MS = 5000;
-    private static final String CHANGING_HANDS = "Slots of this node are changing hands, please try again";
+    private static final String CHANGING_HANDS = "Slots of this node are changing hands, please " + Output.Answer.TRY_AGAIN;
+    private static final String NO_MAJORITY = "No majority of masters has answered, please " + Output.Answer.TRY_AGAIN;
     private static final Outcome OK = new Outcome("OK", null);
     private static final Outcome KNOWN = new Outcome("OK", null, false);
 
@@ -87,7 +88,7 @@ final class Operators {
     /** To be called after every input. */
     void step() {
         claims.removeIf(claim -> {
-            Outcome outcome = state.nowMs > claim.untilMs ? error("No majority of masters has answered, please try again") : proceed(claim);
+            Outcome outcome = state.nowMs > claim.untilMs ? error(NO_MAJORITY) : proceed(claim);
             if (outcome != null) {
                 answer(claim.number, claim.request, outcome);
             }

@@ -60,7 +60,7 @@ final class SetSlotCommand implements AutoCloseable {
     private static final long REPLICAS_MS_MAX = 60_000;
     private static final long UNTIMED = -1;
     private static final Output.Answer TAKING_OVER =
-            new Output.Answer(0, null, "ERR A replica takes over from this node, please try again");
+            new Output.Answer(0, null, "ERR A replica takes over from this node, please " + Output.Answer.TRY_AGAIN);
     private static final CommandException PAIRED =
             Errors.err("The slots of a site of a pair do not move key by key. Use 'granary reshard' or CLUSTER MIGRATESLOTS");
     private static final int WAITING_MAX = 1024;
@@ -279,7 +279,7 @@ final class SetSlotCommand implements AutoCloseable {
 
     private void begin(NodeCall call, Wish wish) {
         if (worker.getQueue().remainingCapacity() == 0) {
-            throw Errors.err("too many slots are being set, try again later");
+            throw Errors.err("too many slots are being set, " + Output.Answer.TRY_AGAIN + " later");
         }
         BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
         Consumer<Output.Answer> answering = wish.verb().equals("MIGRATING") && condition.writeQuorum()

@@ -1,5 +1,6 @@
 package io.granary.tools.client;
 
+import io.granary.gossip.Output;
 import java.util.regex.Pattern;
 
 /**
@@ -11,6 +12,8 @@ public enum ErrorText {
     UNKNOWN_SUBCOMMAND("unknown subcommand"),
     /** The server does not know a command, a subcommand or an option. */
     UNKNOWN_WORD("^ERR unknown"),
+    /** A command of Granary needs another one, which the configuration has removed. */
+    NEEDS_REMOVED_COMMAND("which rename-command has removed"),
     WRONG_ARITY("wrong number of arguments"),
     SYNTAX("^ERR syntax error$"),
     /** The server has no room for another client. It closes the connection after this error. */
@@ -28,7 +31,7 @@ public enum ErrorText {
     /** The source of a move has lost its last slot, and has already become a replica of the target. */
     SETSLOT_AT_REPLICA("^ERR Please use SETSLOT only with masters"),
     /** A node of Granary refuses CLUSTER SETSLOT for a moment, for example while it hands over other slots. */
-    SETSLOT_LATER("try again"),
+    SETSLOT_LATER(Output.Answer.TRY_AGAIN),
     /** The message of a slot migration whose target is full. */
     IMPORT_OUT_OF_MEMORY("\\(OOM\\)"),
 

@@ -5,6 +5,7 @@ import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -95,15 +96,17 @@ final class ComparedNode implements AutoCloseable {
     }
 
     private IOException explained(IOException failure) {
-        String error = failure instanceof ErrorReply reply ? reply.getMessage() : "";
         String reason = "node " + node.address() + ": " + Reason.of(failure);
-        if (error.startsWith("ERR unknown command")) {
+        if (!(failure instanceof ErrorReply reply)) {
+            return new IOException(reason, failure);
+        }
+        if (reply.says(ErrorText.UNKNOWN_COMMAND)) {
             return new Refusal("node " + node.address() + " lacks the command COMPARE. All compared nodes need Granary 0.4 or later");
         }
-        if (error.startsWith("NOPERM")) {
+        if (reply.is("NOPERM")) {
             return new Refusal(reason + ". The user needs +compare and %R~*");
         }
-        boolean lasting = Stream.of("NOAUTH", "WRONGPASS", "ERR COMPARE needs").anyMatch(error::startsWith);
+        boolean lasting = reply.is("NOAUTH", "WRONGPASS") || reply.says(ErrorText.NEEDS_REMOVED_COMMAND);
         return lasting ? new Refusal(reason) : new IOException(reason, failure);
     }
 
