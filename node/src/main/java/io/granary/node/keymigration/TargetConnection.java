@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A connection to the server that receives the keys. Each single step has a timeout. Only one thread uses it at a time, and an
  * interrupt ends that thread's wait.
+ *
+ * <p>The thread owns the socket, unlike with a connection on an event loop. An event loop that stalls would still send its queued values
+ * after MIGRATE has given up, and they could replace newer ones at the target.
  */
 final class TargetConnection implements AutoCloseable {
 

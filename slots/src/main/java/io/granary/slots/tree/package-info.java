@@ -27,8 +27,8 @@
  * {@link io.granary.slots.tree.ByteTree} values that are one sequence of bytes.
  *
  * <p>The caller holds the slot's lock for all of these calls. A tree may be empty, but a command that removes the last element
- * must remove the key. This package must not depend on keys or commands. It takes no lock, and never changes a cell that a
- * snapshot has not read yet.
+ * must remove the key. This package must not depend on keys or commands. It takes no lock, and never changes bytes that a
+ * snapshot still has to read.
  *
  * <p>The rest of the server sees a large value as a sequence of small ones, one for each leaf ({@code PackedParts}). If a command
  * changes the value before a running snapshot has read it, the command copies only one leaf and the path to it (docs/internals/adr/0012).

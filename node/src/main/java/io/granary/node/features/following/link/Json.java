@@ -3,7 +3,7 @@ package io.granary.node.features.following.link;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one JSON object. */
+/** Writes one JSON object. A node has no Jackson, so an application that embeds nodes is free to choose its version. */
 public final class Json {
 
     private static final String HEX = "0123456789abcdef";
