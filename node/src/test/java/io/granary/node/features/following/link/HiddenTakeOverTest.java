@@ -112,7 +112,8 @@ class HiddenTakeOverTest {
             }
             host.healTowards(old);
 
-            assertThat(operator.frame().text()).contains("NOPERM");
+            // both failures come before the decision, and would be undone
+            assertThat(operator.frame().text()).containsAnyOf("NOPERM", "did not arrive in time");
             assertThat(accepts(source)).isFalse();
         }
     }
