@@ -6,11 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -31,7 +27,6 @@ class OperationsTest {
     /** In this order a story continues from one page on the next. */
     private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in")
             .map(name -> REPOSITORY.resolve("docs/operating").resolve(name + ".md")).toList();
-    private static final int STORIES_AT_ONCE = 3;
     private static final int REPORT_LINES = 30;
     private static final List<String> TOOLS = List.of("bash", "curl", "setsid", "openssl", "redis-cli", "redis-server");
 
@@ -46,26 +41,20 @@ class OperationsTest {
         programs = TestDistribution.builtOrIn(folder.resolve("distribution"), REPOSITORY);
     }
 
-    /** Stories mostly wait for their nodes, so several are played side by side. */
+    /**
+     * One story at a time, because each starts many JVMs. Side by side on two cores, nodes wait so long for the processor that they miss
+     * the node timeout of the page, and the commands their own timeouts.
+     */
     @TestFactory
     Stream<DynamicTest> theManualIsTrue() throws IOException {
-        List<Story> stories = Story.of(PAGES).stream()
-                .filter(story -> !story.steps().isEmpty() && story.name().contains(System.getProperty("granary.story", ""))).toList();
-        int firstPort = NodePorts.next(stories.size() * Shell.PORTS);
-        ExecutorService players = Executors.newFixedThreadPool(STORIES_AT_ONCE);
-        List<DynamicTest> tests = new ArrayList<>();
-        for (Story story : stories) {
-            int port = firstPort + tests.size() * Shell.PORTS;
-            Future<?> end = players.submit(() -> play(story, port));
-            tests.add(DynamicTest.dynamicTest(story.name(), end::get));
-        }
-        players.shutdown();
-        return tests.stream();
+        return Story.of(PAGES).stream()
+                .filter(story -> !story.steps().isEmpty() && story.name().contains(System.getProperty("granary.story", "")))
+                .map(story -> DynamicTest.dynamicTest(story.name(), () -> play(story)));
     }
 
-    private static Void play(Story story, int firstPort) throws IOException, InterruptedException {
+    private static void play(Story story) throws IOException, InterruptedException {
         Path place = Files.createDirectories(folder.resolve(story.name()));
-        try (Shell shell = new Shell(place, programs, firstPort)) {
+        try (Shell shell = new Shell(place, programs, NodePorts.next(Shell.PORTS))) {
             for (Story.Step step : story.steps()) {
                 switch (step) {
                     case Story.WriteFile file -> shell.write(file.path(), file.content());
@@ -76,7 +65,6 @@ class OperationsTest {
         } catch (AssertionError failure) {
             throw new AssertionError(failure.getMessage() + bugReports(place), failure);
         }
-        return null;
     }
 
     /** The logs of the nodes are deleted after the test. */

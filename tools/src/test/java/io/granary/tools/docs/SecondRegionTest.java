@@ -61,7 +61,7 @@ final class SecondRegionTest {
 
     @BeforeEach
     void openShell() throws IOException {
-        List.of("bash", "openssl", "redis-cli").forEach(Programs::find);
+        List.of("bash", "setsid", "openssl", "redis-cli").forEach(Programs::find);
         shell = new Shell(folder, TestDistribution.builtOrIn(folder.resolve("distribution"), REPOSITORY), FIRST_PORT);
     }
 

@@ -93,7 +93,9 @@ final class Shell implements AutoCloseable {
         }
         Path out = Files.createTempFile("story", ".out");
         try {
-            List<String> words = Stream.concat(entrance.stream(), Stream.of("bash", "-c", withAddresses(command))).toList();
+            // Linux may give each session the same share of the cores. Each daemon has its own session, so the command gets one, too.
+            List<String> words = Stream.of(List.of("setsid"), entrance, List.of("bash", "-c", withAddresses(command)))
+                    .flatMap(List::stream).toList();
             ProcessBuilder builder = new ProcessBuilder(words).directory(folder.toFile())
                     .redirectInput(new File("/dev/null")).redirectErrorStream(true).redirectOutput(out.toFile());
             Map<String, String> environment = builder.environment();
