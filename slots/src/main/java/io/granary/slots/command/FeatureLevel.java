@@ -21,7 +21,9 @@ public enum FeatureLevel {
     /** Version 0.3.0. */
     RELEASE_6(18),
     /** Version 0.4.0. */
-    RELEASE_7(19);
+    RELEASE_7(19),
+    /** Version 0.5.0. */
+    RELEASE_8(20);
 
     private static final FeatureLevel[] ALL = values();
 
