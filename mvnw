@@ -1,16 +1,14 @@
 #!/bin/sh
 # Maven for this project: an installed one from 3.6.3 on, else the one that .mvn/wrapper names, fetched once into ~/.m2.
-# Maven itself may run on any Java from 8 on; the code is compiled and tested by a JDK 25, which is looked for first.
+# Maven runs on the JDK 25 that compiles and tests the code. So it needs no new JVM for each run of the compiler.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 properties=$root/.mvn/wrapper/maven-wrapper.properties
 
 JAVA25_HOME=$("$root/bin/jdk25") || exit 1
-export JAVA25_HOME
-# The java that Maven would take may not run: that of macOS only prints an error until a JDK is registered.
-if ! "${JAVA_HOME:+$JAVA_HOME/bin/}java" -version >/dev/null 2>&1; then
-    export JAVA_HOME="$JAVA25_HOME"
-fi
+export JAVA25_HOME JAVA_HOME="$JAVA25_HOME"
+# Java 25 would warn of what the libraries of Maven do.
+export MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
 
 say() { echo "mvnw: $*" >&2; }
 

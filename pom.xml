@@ -92,6 +92,8 @@
 
     <!-- What every JVM that runs Granary code is started with; the launchers in bin/ pass the same. -->
     <granary.jvm>-XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</granary.jvm>
+    <!-- The phase that adds the SBOM, a runtime and the AOT caches to target/dist, and makes the packages. Profiles turn it on. -->
+    <granary.full-build>none</granary.full-build>
     <!-- javac runs once for each module, usually too short for the second compiler of the JVM. -->
     <granary.javac.level>1</granary.javac.level>
     <granary.test.heap>1g</granary.test.heap>
@@ -606,9 +608,17 @@
       </build>
     </profile>
     <profile>
+      <!-- ./mvnw package -Pfull -Dmaven.test.skip=true: the build for servers, images and benchmarks. -->
+      <id>full</id>
+      <properties>
+        <granary.full-build>package</granary.full-build>
+      </properties>
+    </profile>
+    <profile>
       <!-- ./mvnw verify -Psystem: real clusters under faults, and other programs. .ci/install installs them. -->
       <id>system</id>
       <properties>
+        <granary.full-build>package</granary.full-build>
         <granary.tier>system</granary.tier>
         <granary.tags>(system | either) &amp; !soak</granary.tags>
       </properties>
@@ -745,6 +755,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
+              <fork>true</fork>
               <proc>none</proc>
               <annotationProcessorPaths>
                 <path>
@@ -887,6 +898,7 @@
         <granary.test.one-heap>6g</granary.test.one-heap>
         <granary.test.timeout>365d</granary.test.timeout>
         <granary.test.jvm-seconds>0</granary.test.jvm-seconds>
+        <granary.full-build>package</granary.full-build>
         <granary.tier>soak</granary.tier>
         <granary.tags>soak | seeded | each-server | promise</granary.tags>
         <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>

@@ -1,7 +1,9 @@
 # Sourced by the launchers: finds the distribution, builds it if needed, and chooses the Java runtime.
 
-# locate BIN: sets home (the checkout, or the distribution if there is no checkout) and dist (the distribution).
+# locate BIN [full]: sets home (the checkout, or the distribution if there is no checkout) and dist (the distribution).
+# With "full", the distribution also gets its own runtime, the AOT caches and the SBOM.
 locate() {
+    profile=${2:-}
     home=${1%/*}
     if [ -f "$home/pom.xml" ]; then
         dist=$home/target/dist
@@ -12,16 +14,30 @@ locate() {
 }
 
 is_current() {
+    [ -z "$profile" ] || [ -f "$dist/lib/aot.release" ] || return 1
     [ -f "$dist/lib/built" ] && [ -z "$(find "$home/pom.xml" "$home"/*/pom.xml "$home"/*/src/main "$home"/bin "$home"/tools/src/assembly \
         -newer "$dist/lib/built" 2>/dev/null | head -n 1)" ]
 }
 
 build_if_needed() {
-    if [ ! -f "$dist/lib/built" ]; then
-        build "building Granary, which takes a few minutes the first time"
-    elif ! is_current; then
+    if is_current; then
+        return
+    elif [ -n "$profile" ]; then
+        build "making the full build of Granary, which takes a few minutes"
+    elif [ -f "$dist/lib/built" ]; then
         build "the sources have changed: building Granary"
+    else
+        build "building Granary, which takes about a minute"
     fi
+}
+
+# show_progress: reads the output of Maven, and names each module that Maven begins.
+show_progress() {
+    while read -r _ verb product module _ count; do
+        case "$verb $product $count" in
+            'Building Granary ['*) echo "granary:   $count $module" >&2 ;;
+        esac
+    done
 }
 
 # One build at a time: several nodes may be started at once in a fresh checkout.
@@ -44,13 +60,16 @@ build() {
     trap 'rm -rf "$lock"' EXIT
     trap 'exit 130' INT TERM
     echo "granary: $1 (log: target/build.log)" >&2
-    if ! (cd "$home" && ./mvnw -B -ntp -Dmaven.test.skip=true -DskipPackages package) > "$home/target/build.log" 2>&1 </dev/null; then
+    (cd "$home" && ./mvnw -B -ntp -Dmaven.test.skip=true ${profile:+"-P$profile"} -DskipPackages -pl tools -am package && touch "$lock/passed") \
+        2>&1 </dev/null | tee "$home/target/build.log" | show_progress
+    if [ ! -f "$lock/passed" ]; then
         grep '^\[ERROR\]' "$home/target/build.log" | head -n 20 >&2
         echo "granary: the build failed: see target/build.log" >&2
         exit 1
     fi
     rm -rf "$lock"
     trap - EXIT INT TERM
+    [ -n "$profile" ] || echo "granary: built. Nodes start faster after the full build: ./mvnw package -Pfull -Dmaven.test.skip=true" >&2
 }
 
 # class_path FOLDER ...: prints the jars in these folders. Their order is the same on every machine, which the AOT cache requires.

@@ -95,7 +95,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The tests run after the packaging, with the distribution: with its AOT caches, a process starts in a fraction of the time. -->
+            <!-- The tests run after the packaging, because they start the distribution. -->
             <id>default-test</id>
             <phase>integration-test</phase>
             <configuration>
@@ -167,7 +167,7 @@
         <executions>
           <execution>
             <id>add-sbom</id>
-            <phase>package</phase>
+            <phase>${granary.full-build}</phase>
             <goals><goal>makeBom</goal></goals>
             <configuration>
               <projectType>application</projectType>
@@ -185,8 +185,18 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>add-runtime</id>
+            <!-- The launchers build again if a source is newer than this file. -->
+            <id>mark-as-built</id>
             <phase>package</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>touch</executable>
+              <arguments><argument>${granary.dist}/lib/built</argument></arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>add-runtime</id>
+            <phase>${granary.full-build}</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
               <executable>${maven.multiModuleProjectDirectory}/packages/runtime</executable>
@@ -194,9 +204,9 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Starts the distribution once, and leaves the AOT caches and the mark "built" in its lib folder. -->
+            <!-- Starts the distribution once, and leaves the AOT caches in its lib folder. -->
             <id>rehearse</id>
-            <phase>package</phase>
+            <phase>${granary.full-build}</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
               <!-- Not "java": if Maven itself runs on Java 25, that would be the program on the PATH, which may be older or missing. -->
@@ -216,7 +226,7 @@
           </execution>
           <execution>
             <id>pack</id>
-            <phase>package</phase>
+            <phase>${granary.full-build}</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
               <skip>${skipPackages}</skip>

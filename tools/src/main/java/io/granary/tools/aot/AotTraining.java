@@ -54,7 +54,6 @@ public final class AotTraining {
             System.out.println("No AOT cache, the launchers will start slower. The logs are in " + stage + ". The reason: "
                     + e.getMessage());
         }
-        Files.writeString(dist.resolve("lib/built"), "");
     }
 
     /** Removes the folder. If some files remain, that is no reason to fail. */

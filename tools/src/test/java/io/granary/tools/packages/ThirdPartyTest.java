@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The distribution, of which all packages are made, names each library in it and has the text of each licence. */
@@ -73,6 +74,7 @@ class ThirdPartyTest {
     }
 
     @Test
+    @Tag("system")
     void theSbomListsExactlyTheShippedLibraries() throws IOException {
         JsonNode sbom = new ObjectMapper().readTree(distribution.resolve("granary.cdx.json").toFile());
         JsonNode root = sbom.at("/metadata/component");
