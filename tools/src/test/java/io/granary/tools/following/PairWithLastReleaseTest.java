@@ -52,15 +52,10 @@ class PairWithLastReleaseTest {
             start(both);
             assertThat(released.ask("INCR", "count")).isEqualTo("1");
             Run.expecting(0, "follow", released.address().toString(), present.address().toString(), "--standby");
-            assertThatComparisonIsRefused(released, present);
+            Run.expecting(0, "compare", present.address().toString(), released.address().toString());
 
             Run.expecting(0, "take-over", present.address().toString(), "--yes");
-            assertThatComparisonIsRefused(released, present);
-            // a comparison of the active site with its replicas sends such a mark to the standby
-            try (Connection connection = Connection.open(present.address(), new Access(null, null, 60_000))) {
-                connection.call("COMPARE", "EXPECT", 1, 1000, 0, "count");
-                connection.call("COMPARE", "MARK");
-            }
+            Run.expecting(0, "compare", present.address().toString(), released.address().toString());
             assertThat(present.ask("INCR", "count")).isEqualTo("2");
             await().ignoreExceptionsInstanceOf(IOException.class).until(() -> released.ask("GET", "count").equals("2"));
             assertThatThrownBy(() -> released.ask("INCR", "count")).hasMessageContaining("READONLY");
@@ -72,9 +67,27 @@ class PairWithLastReleaseTest {
         }
     }
 
-    private static void assertThatComparisonIsRefused(TrialNode released, TrialNode present) {
-        assertThat(Run.expecting(1, "compare", present.address().toString(), released.address().toString()).err())
-                .contains("node " + released.address() + " lacks the command COMPARE", "Granary 0.4");
+    @Test
+    @Tag("soak")
+    void aStandbyOfVersion03IsNotComparedAndIgnoresMarks() throws IOException {
+        TrialNode older = node(TestLauncher.ofVersion03(folder), "older");
+        TrialNode present = node(TestLauncher.writeTo(folder), "present");
+        List<TrialNode> both = List.of(older, present);
+        try {
+            start(both);
+            Run.expecting(0, "follow", present.address().toString(), older.address().toString(), "--standby");
+            assertThat(Run.expecting(1, "compare", present.address().toString(), older.address().toString()).err())
+                    .contains("node " + older.address() + " lacks the command COMPARE", "Granary 0.4");
+            // a comparison of the active site with its replicas sends such a mark to the standby
+            try (Connection connection = Connection.open(present.address(), new Access(null, null, 60_000))) {
+                connection.call("COMPARE", "EXPECT", 1, 1000, 0, "count");
+                connection.call("COMPARE", "MARK");
+            }
+            assertThat(present.ask("INCR", "count")).isEqualTo("1");
+            await().ignoreExceptionsInstanceOf(IOException.class).until(() -> older.ask("GET", "count").equals("1"));
+        } finally {
+            both.forEach(TrialNode::kill);
+        }
     }
 
     /** Like Granary before 0.3.0, Redis knows no site epoch. So it would accept writes after a take-over. */

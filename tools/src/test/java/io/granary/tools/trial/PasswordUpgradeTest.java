@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster of version 0.3.0 with a password is upgraded under writes, and then protects its bus. */
+@Tag("soak")
 class PasswordUpgradeTest extends ClusterStories {
 
     private static final int NODES = 4;
@@ -29,7 +31,7 @@ class PasswordUpgradeTest extends ClusterStories {
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
-        released = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
+        released = new Program("0.3.0", List.of(TestLauncher.ofVersion03(folder).toString()));
         present = granary;
         return TrialCluster.start(Collections.nCopies(NODES, released), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS,
                 "--requirepass", PASSWORD, "--masterauth", PASSWORD, "--cluster-shared", "users functions settings");

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica of 0.3.0 may become the owner during a refill. Its RESTORE would leave the LIMIT and BLESS of a kept key. */
-@Tag("system")
+@Tag("soak")
 @ExtendWith(GenerousWaits.class)
-class RefillWithLastReleaseTest {
+class RefillWithOlderReleaseTest {
 
     @Test
-    void aRefillKeepsNoKeyWhileAReplicaRunsTheLastRelease(@TempDir Path folder) throws IOException {
-        TrialNode replica = new TrialNode(new Program("Granary", List.of(TestLauncher.ofLastRelease(folder).toString())), NodePorts.next(),
+    void aRefillKeepsNoKeyWhileAReplicaRunsVersion03(@TempDir Path folder) throws IOException {
+        TrialNode replica = new TrialNode(new Program("Granary", List.of(TestLauncher.ofVersion03(folder).toString())), NodePorts.next(),
                 folder.resolve("replica"), List.of("--cluster-enabled", "yes"));
         try (TestNode source = TestNode.start("--repl-diskless-sync-delay", "0"); Connection writer = source.connect();
                 EmbeddedCluster cluster = EmbeddedCluster.start(1, "--repl-diskless-sync-delay", "0");

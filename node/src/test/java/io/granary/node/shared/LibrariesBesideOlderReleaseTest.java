@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A cluster that shares its functions, and has a member of version 0.3.0. */
-@Tag("system")
+@Tag("soak")
 @ExtendWith(GenerousWaits.class)
-class LibrariesBesideLastReleaseTest {
+class LibrariesBesideOlderReleaseTest {
 
     private static final String LIBRARY = "#!lua name=mill\nserver.register_function('grind', function() return 1 end)";
 
@@ -25,7 +25,7 @@ class LibrariesBesideLastReleaseTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--cluster-shared", "functions");
                 Connection client = Connection.to(cluster.node(0).port())) {
             String releasedId;
-            try (RedisServer released = RedisServer.run(Programs.lastRelease().resolve("bin/granary-server").toString(),
+            try (RedisServer released = RedisServer.run(Programs.version03().resolve("bin/granary-server").toString(),
                     "--cluster-enabled", "yes", "--cluster-shared", "functions")) {
                 assertThat(released.ask("FUNCTION", "LOAD", LIBRARY).text()).contains("nonexistent global variable 'server'");
                 releasedId = released.ask("CLUSTER", "MYID").text();
