@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 
-from processes import accepts, listens, version
+from processes import accepts, fully_built, listens, version
 
 BIN = pathlib.Path(__file__).resolve().parents[2] / "bin"
 SLOTS = 16384
@@ -34,8 +34,8 @@ class Node:
         self.port = port
         self.stack = stack
         self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="granary-bench.")))
-        self.command = [*(["taskset", "-c", cores] if cores else []), program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-                        "--dir", self.folder, *directives]
+        self.command = [*(["taskset", "-c", cores] if cores else []), fully_built(program), "--port", str(port), "--bind", "127.0.0.1",
+                        "--save", "", "--dir", self.folder, *directives]
         self.start()
 
     def start(self):

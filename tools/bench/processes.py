@@ -1,5 +1,6 @@
 """What Linux tells about the process of a server."""
 import contextlib
+import functools
 import os
 import pathlib
 import re
@@ -34,6 +35,17 @@ def version(program):
     """Name and version of a program that takes redis-server's arguments."""
     printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
     return f"{pathlib.Path(program).name} {re.search(r' v=([0-9.]+)', printed)[1]}"
+
+
+@functools.cache
+def fully_built(program):
+    """Returns the program. Refuses a checkout of Granary without the AOT cache, because no server runs such a build."""
+    home = pathlib.Path(program).resolve().parent.parent
+    if pathlib.Path(program).name == "granary-server" and (home / "pom.xml").exists():
+        version(program)  # after a change of the sources, the launcher replaces the build
+        if not (home / "target/dist/lib/granary-server.aot").exists():
+            raise SystemExit(f"{home} has no AOT cache. Run ./mvnw package -Pfull -Dmaven.test.skip=true there")
+    return program
 
 
 def accepts(port):
