@@ -55,7 +55,7 @@ public record BusHeader(
     public static final int READS_PIECES = 1 << 16;
     /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Release 0.2 and other servers do not. */
     public static final int TELLS_ALL_OWNERS = 1 << 17;
-    /** The sender gives no votes and no promises, because its claim changes the set of voters and is not confirmed yet. */
+    /** The sender gives no votes and no pledges, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;
 
     /** The sender has {@code cluster-promise}. Release 0.3 does not say so. */
@@ -72,8 +72,8 @@ public record BusHeader(
      * random number of the process. Two messages with the same {@code boot} are ordered by {@code sequence}.
      *
      * @param answered the sequence number of the ping that this message answers, 0 if it answers none
-     * @param promiseMs how long the sender promises not to vote against the receiver, counted from when the sender received the
-     *     ping; 0 to {@link #PROMISE_LIMIT_MS}
+     * @param pledgeMs how long the sender pledges not to vote against the receiver, counted from when the sender received the
+     *     ping; 0 to {@link #PLEDGE_LIMIT_MS}
      * @param standing whether the sender stands for election, or has been elected and cannot say so before that is on disk
      * @param behind whether the sender is a primary that has lost data and waits for a replica to replace it
      * @param sure in a ping: the receiver must answer only when its present state is on disk; in the answer: this is so, and
@@ -85,14 +85,14 @@ public record BusHeader(
      * @param voters in a message that is no answer: how many primaries with slots the sender knows; 0 if it does not say
      */
     public record Stamp(
-            long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure,
+            long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure,
             boolean counted, long historyEpoch, int voters) {
 
-        public static final int PROMISE_LIMIT_MS = 0xffff;
+        public static final int PLEDGE_LIMIT_MS = 0xffff;
 
         public Stamp {
-            if (promiseMs < 0 || promiseMs > PROMISE_LIMIT_MS) {
-                throw new IllegalArgumentException("promise of " + promiseMs + " ms");
+            if (pledgeMs < 0 || pledgeMs > PLEDGE_LIMIT_MS) {
+                throw new IllegalArgumentException("pledge of " + pledgeMs + " ms");
             }
         }
 
@@ -103,18 +103,18 @@ public record BusHeader(
 
         /** From a node that does not know the epoch of its history. */
         public Stamp(
-                long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure, boolean counted) {
-            this(boot, sequence, answered, promiseMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH, 0);
+                long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure, boolean counted) {
+            this(boot, sequence, answered, pledgeMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH, 0);
         }
 
         /** From a node that also does not know which replicas its primary counts. */
         public Stamp(
-                long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure) {
-            this(boot, sequence, answered, promiseMs, standing, behind, sure, false);
+                long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure) {
+            this(boot, sequence, answered, pledgeMs, standing, behind, sure, false);
         }
 
         public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, promiseMs, standing, behind, true, counted, historyEpoch, voters);
+            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, counted, historyEpoch, voters);
         }
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The primary counts the acknowledgements of some replicas. It acknowledges a write when enough of them have it ({@link
  * CountedReplicas}). So a candidate has every such write if enough of these replicas have no more data than the candidate. The
- * candidate asks them after it has got its votes. By then the promises of its voters to the primary have ended, so the primary
+ * candidate asks them after it has got its votes. By then the pledges of its voters to the primary have ended, so the primary
  * acknowledges no write that is newer than the answers. An answer counts only if the replica has been in sync with this primary
  * since the replica started. Any other replica may have lost writes that it had acknowledged.
  *

@@ -3,8 +3,8 @@ package io.granary.gossip.failover;
 import io.granary.gossip.state.ClusterState;
 
 /**
- * The voters that have lost their last slots so recently that their promises may still be valid. If there are two, a majority of the
- * remaining voters may have no member in common with the majority of a lease. So no node wins an election until these promises are over.
+ * The voters that have lost their last slots so recently that their pledges may still be valid. If there are two, a majority of the
+ * remaining voters may have no member in common with the majority of a lease. So no node wins an election until these pledges are over.
  */
 final class DepartedVoters {
     private final ClusterState state;
@@ -24,7 +24,7 @@ final class DepartedVoters {
         }
         if (state.size() < voters) {
             departed += voters - state.size();
-            untilMs = Math.max(untilMs, state.nowMs + 2 * Promises.lengthMs(state));
+            untilMs = Math.max(untilMs, state.nowMs + 2 * Pledges.lengthMs(state));
         }
         voters = state.size();
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>SEVERAL SHARDS may lose their primaries at once. They ask for votes in turn: see {@link ShardTurns}.
  *
- * <p>ASKING AGAIN. A voter may not know of the failure yet, may be unreachable, or may have made a promise to the old
+ * <p>ASKING AGAIN. A voter may not know of the failure yet, may be unreachable, or may have made a pledge to the old
  * primary. The replica asks voters without an answer again, in the same epoch, less and less often. When another candidate
  * asks for votes in the same epoch or a higher one, no more votes can be expected. Then this election begins anew after a
  * random delay, so that two candidates do not overtake each other for ever.

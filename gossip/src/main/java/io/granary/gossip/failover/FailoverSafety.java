@@ -7,14 +7,14 @@ import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 
 /**
- * The parts that keep the cluster from trusting a primary and its successor at the same time: the promises of voters, the write
+ * The parts that keep the cluster from trusting a primary and its successor at the same time: the pledges of voters, the write
  * lease that a primary derives from them, the record of contested nodes, the re-election of a contested primary, and the exclusion
  * of a silent replica.
  */
 public final class FailoverSafety {
 
     private final UnresolvedElections unresolved;
-    private final Promises promises;
+    private final Pledges pledges;
     private final Votes votes;
     private final Lease lease;
     private final Reelection reelection;
@@ -23,9 +23,9 @@ public final class FailoverSafety {
 
     public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants, HigherEpoch higher) {
         this.unresolved = new UnresolvedElections(state, messages);
-        this.promises = new Promises(state, unresolved);
+        this.pledges = new Pledges(state, unresolved);
         this.lease = new Lease(state, unresolved);
-        this.votes = new Votes(state, messages, promises, unresolved, lease, grants);
+        this.votes = new Votes(state, messages, pledges, unresolved, lease, grants);
         this.reelection = new Reelection(state, messages, unresolved, votes);
         this.stepDown = new StepDown(state, messages);
         this.exclusion = new Exclusion(state, messages, higher);
@@ -35,8 +35,8 @@ public final class FailoverSafety {
         return unresolved;
     }
 
-    public Promises promises() {
-        return promises;
+    public Pledges pledges() {
+        return pledges;
     }
 
     public Votes votes() {
@@ -107,7 +107,7 @@ public final class FailoverSafety {
     public void step() {
         stepDown.step();
         unresolved.step();
-        promises.step();
+        pledges.step();
         votes.step();
         reelection.step();
         exclusion.step();

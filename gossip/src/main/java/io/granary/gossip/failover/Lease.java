@@ -15,19 +15,19 @@ import java.util.WeakHashMap;
  * <p>THE DANGER. A primary that is cut off or stalled learns of its replacement late. In Redis it accepts writes for up to a
  * node timeout, and loses all of them when it hears of its successor.
  *
- * <p>THE RULE. In its answer to a ping, every voter promises not to vote against the sender for some time ({@link Promises}).
- * The voter counts the time from when it received the ping, and the primary from when it sent the ping. So the promise ends
+ * <p>THE RULE. In its answer to a ping, every voter pledges not to vote against the sender for some time ({@link Pledges}).
+ * The voter counts the time from when it received the ping, and the primary from when it sent the ping. So the pledge ends
  * first for the primary. Their clocks need to agree only on the length of a second. This primary counts as one of the voters.
- * While a majority of them keeps its promises, no replica can have the votes of a majority, because at least one voter would
+ * While a majority of them keeps its pledges, no replica can have the votes of a majority, because at least one voter would
  * belong to both majorities.
  *
- * <p>WHICH VOTERS COUNT. The promise of a voter whose own place is contested ({@link UnresolvedElections}) does not count.
- * A redis-server or Valkey node promises nothing. Its answer counts for one node timeout, because it takes that long to
+ * <p>WHICH VOTERS COUNT. The pledge of a voter whose own place is contested ({@link UnresolvedElections}) does not count.
+ * A redis-server or Valkey node pledges nothing. Its answer counts for one node timeout, because it takes that long to
  * suspect a node, and a node is mostly replaced only when a majority suspects it. That is no guarantee: suspicions are kept
  * for two node timeouts. So in a mixed cluster the lease shortens the time in which writes can be lost, but does not end
  * it.
  *
- * <p>MANUAL FAILOVER. The replica gets its votes while promises to this primary are still valid, and this primary may vote for
+ * <p>MANUAL FAILOVER. The replica gets its votes while pledges to this primary are still valid, and this primary may vote for
  * it, too. But the replica does not take over before this primary has paused its writes ({@link ManualFailover}). Until then
  * the lease remains valid.
  *
@@ -37,15 +37,15 @@ import java.util.WeakHashMap;
 public final class Lease {
 
     /**
-     * The lease ends earlier than the promise by this fraction of its length, because clocks run at different speeds. It also
+     * The lease ends earlier than the pledge by this fraction of its length, because clocks run at different speeds. It also
      * ends {@link #ROUNDING_MS} earlier, because both nodes round to a millisecond.
      */
     private static final int DRIFT_SHARE = 16;
 
     private static final long ROUNDING_MS = 2;
 
-    /** The end of a lease without promises. The primary may get promises again, and then acknowledge what it has written before. */
-    private static final long NO_PROMISE_MS = 0;
+    /** The end of a lease without pledges. The primary may get pledges again, and then acknowledge what it has written before. */
+    private static final long NO_PLEDGE_MS = 0;
 
     /**
      * Each answer of a voter moves the end of the lease a little. With many voters, the end is not computed anew for every
@@ -54,15 +54,15 @@ public final class Lease {
     private static final int VOTERS_A_MS = 10;
 
     /**
-     * The promise of a voter not to vote against this node.
+     * The pledge of a voter not to vote against this node.
      *
-     * @param epoch the config epoch that the voter had when it promised
+     * @param epoch the config epoch that the voter had when it pledged
      */
-    private record Promise(long untilMs, long epoch) {}
+    private record Pledge(long untilMs, long epoch) {}
 
     private final ClusterState state;
     private final UnresolvedElections unresolved;
-    private final Map<Node, Promise> promises = new WeakHashMap<>();
+    private final Map<Node, Pledge> pledges = new WeakHashMap<>();
     private long[] endsMs = new long[16];
     private long toldMs = Long.MIN_VALUE;
     private long seenChanges = -1;
@@ -93,10 +93,10 @@ public final class Lease {
         }
         voter.askedSequence = 0;
         unresolved.answered(voter, pong, voter.askedMs);
-        if (stamp.promiseMs() > 0) {
+        if (stamp.pledgeMs() > 0) {
             answered = true;
-            long untilMs = voter.askedMs + stamp.promiseMs() - stamp.promiseMs() / DRIFT_SHARE - ROUNDING_MS;
-            promises.put(voter, new Promise(untilMs, pong.configEpoch()));
+            long untilMs = voter.askedMs + stamp.pledgeMs() - stamp.pledgeMs() / DRIFT_SHARE - ROUNDING_MS;
+            pledges.put(voter, new Pledge(untilMs, pong.configEpoch()));
         }
     }
 
@@ -105,9 +105,9 @@ public final class Lease {
         answered = true;
     }
 
-    /** The node now runs redis-server or Valkey, which keeps no promise of Granary. */
+    /** The node now runs redis-server or Valkey, which keeps no pledge of Granary. */
     void becameForeign(Node node) {
-        promises.remove(node);
+        pledges.remove(node);
     }
 
     /** This primary has voted for a replica that leads only when this node has paused its writes. */
@@ -123,7 +123,7 @@ public final class Lease {
 
     /** To be called after every input, after the view was updated. Reports the end of the lease if it has changed. */
     void step() {
-        forgetOldPromises();
+        forgetOldPledges();
         if (seenChanges == state.changes() && (!answered || state.nowMs < nextMs)) {
             return;
         }
@@ -138,15 +138,15 @@ public final class Lease {
     }
 
     /**
-     * Drops all promises if this node has changed its role, or has ended a pause of its writes for a failover. The voters gave
-     * their promises to the primary that it was before, so it has to ask them again.
+     * Drops all pledges if this node has changed its role, or has ended a pause of its writes for a failover. The voters gave
+     * their pledges to the primary that it was before, so it has to ask them again.
      */
-    private void forgetOldPromises() {
+    private void forgetOldPledges() {
         boolean leads = state.myself.isVoter();
         boolean pausedNow = state.failover.pausedOffset >= 0;
         seenChanges = leads != leading || paused != pausedNow ? -1 : seenChanges;
         if (leads != leading || paused && !pausedNow) {
-            promises.clear();
+            pledges.clear();
             state.nodes().forEach(node -> node.askedSequence = 0);
             agreedEpoch = 0;
         }
@@ -156,7 +156,7 @@ public final class Lease {
 
     /**
      * The end of the lease. While this primary pauses its writes for a failover, the lease keeps its last end, although the
-     * voters take back their promises when they hear of the pause. The successor has all writes from before the pause, so this
+     * voters take back their pledges when they hear of the pause. The successor has all writes from before the pause, so this
      * primary may still acknowledge them.
      */
     private long untilMs() {
@@ -166,7 +166,7 @@ public final class Lease {
         }
         if (!me.isVoter()) {
             // MIGRATE must not send keys that a successor may have moved
-            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch) ? NO_PROMISE_MS : Long.MAX_VALUE;
+            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch) ? NO_PLEDGE_MS : Long.MAX_VALUE;
         }
         if (state.failover.pausedOffset >= 0) {
             return toldMs;
@@ -175,7 +175,7 @@ public final class Lease {
             return Long.MIN_VALUE;
         }
         if (isContested()) {
-            return NO_PROMISE_MS;
+            return NO_PLEDGE_MS;
         }
         int size = 1;
         for (Node node : state.nodes()) {
@@ -197,9 +197,9 @@ public final class Lease {
 
     private long endMs(Node voter) {
         if (voter.newest == null) {
-            return voter.answeredPingSentMs == 0 ? NO_PROMISE_MS : voter.answeredPingSentMs + state.settings.nodeTimeoutMs();
+            return voter.answeredPingSentMs == 0 ? NO_PLEDGE_MS : voter.answeredPingSentMs + state.settings.nodeTimeoutMs();
         }
-        Promise promise = promises.get(voter);
-        return promise == null || UnresolvedElections.bars(voter, promise.epoch) ? NO_PROMISE_MS : promise.untilMs;
+        Pledge pledge = pledges.get(voter);
+        return pledge == null || UnresolvedElections.bars(voter, pledge.epoch) ? NO_PLEDGE_MS : pledge.untilMs;
     }
 }

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * replica and redirects the clients whose writes it had paused.
  *
  * <p>WHY THE VOTES COME FIRST. Redis pauses first, so writes wait during the whole failover. Here they wait only during the
- * last steps. The request for votes says that the candidate does not take over before its primary has paused. So a promise to
- * the primary does not forbid the vote ({@link Promises}), and the primary continues to acknowledge writes under its lease
- * ({@link Lease}). If a voter is a redis-server or Valkey node, the pause comes first here as well. Such a node promises
+ * last steps. The request for votes says that the candidate does not take over before its primary has paused. So a pledge to
+ * the primary does not forbid the vote ({@link Pledges}), and the primary continues to acknowledge writes under its lease
+ * ({@link Lease}). If a voter is a redis-server or Valkey node, the pause comes first here as well. Such a node pledges
  * nothing. After a vote it also refuses to vote about the same primary for two node timeouts, even if the first election came
  * to nothing.
  *
@@ -79,7 +79,7 @@ public final class ManualFailover {
     /**
      * The failover that an operator has ordered, if this replica may stand for election for it now. If the primary fails before
      * this replica has all of its data, there is no such failover any more. The replica then stands in a normal election, in
-     * which the voters keep their promises to the primary.
+     * which the voters keep their pledges to the primary.
      */
     FailoverOrder order() {
         if (endMs < 0 || state.nowMs > endMs || state.failover.successor != null) {

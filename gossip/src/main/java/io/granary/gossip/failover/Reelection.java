@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a primary whose place is contested becomes sure of it again: it stands for election itself.
  *
- * <p>A replica of this primary got votes, and no result is known. Then no node promises this primary anything, since the
+ * <p>A replica of this primary got votes, and no result is known. Then no node gives this primary a pledge, since the
  * replica may have won (see {@link UnresolvedElections}). It would not help to wait until the replica says that it has not
  * won, as the replica may never come back. So the primary asks for votes in a new epoch. Voters that have heard of a
- * successor refuse. If a majority has not heard of one, no successor was ever promised anything, so none has acknowledged a
+ * successor refuse. If a majority has not heard of one, no successor has ever got a lease, so none has acknowledged a
  * write. Once elected, the primary has claims of a greater epoch than the successor's, and the successor steps down when it
  * hears them.
  *
@@ -105,7 +105,7 @@ public final class Reelection {
             askMs = -1;
         } else if (askMs < 0) {
             // Leave the replica's election time to end. A replica that wins tells all nodes at once.
-            askMs = state.nowMs + 2 * Promises.lengthMs(state) + state.random.nextInt(RETRY_MS / 4);
+            askMs = state.nowMs + 2 * Pledges.lengthMs(state) + state.random.nextInt(RETRY_MS / 4);
         } else if (epoch != 0 && unresolved.countVotes(voters) >= state.quorum() && !mayTakeFromSuccessor()) {
             win();
         } else if (state.nowMs >= askMs) {

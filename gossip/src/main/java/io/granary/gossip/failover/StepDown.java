@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>THE RULE. As long as a replica may have more, such a primary is behind: it serves no client and no replica. It tells
  * other Granary nodes that it is behind, and what it still has. If a replica has more, they treat the primary as failed:
- * they suspect it at once, promise it nothing, and are not bound by promises to the process that died. Redis and Valkey
+ * they suspect it at once, give it no pledge, and are not bound by pledges to the process that died. Redis and Valkey
  * nodes get no answer from which they could conclude that it is healthy. If a replica has more, this primary tells them
  * that it has failed. So the replica takes over within moments, and the primary follows it. The primary may have a new
  * address, so it pings all nodes to tell them. A replica that has no more data does not stand and gets no vote, even if the
  * primary is found failed for another reason: after all nodes of a shard have crashed, the one with the latest snapshot
- * shall lead. The primary keeps its vote, because votes and promises do not depend on data. What it says of itself counts
+ * shall lead. The primary keeps its vote, because votes and pledges do not depend on data. What it says of itself counts
  * like the suspicion of another node, and its vote for its own replica counts like any other. In a small cluster there may
  * be no other voter.
  *

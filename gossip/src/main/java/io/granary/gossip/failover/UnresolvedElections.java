@@ -15,11 +15,11 @@ import java.util.WeakHashMap;
  *
  * <p>THE DANGER. A voter does not know who has won. The candidate may have won, and may have stalled, been cut off, or died
  * before it could tell the others. Until the result is known, neither the old primary nor its successor can be relied on. If
- * the old primary were given promises, it would acknowledge writes that are lost when the successor wakes up. If its own votes
- * and promises counted, one shard could vote twice: the old primary in one majority, and its successor in the other.
+ * the old primary were given pledges, it would acknowledge writes that are lost when the successor wakes up. If its own votes
+ * and pledges counted, one shard could vote twice: the old primary in one majority, and its successor in the other.
  *
  * <p>THE RULE. A node that votes for a candidate in epoch E notes that every other node of the candidate's shard is
- * contested in E. The votes and promises of a contested node do not count, and no promise is given to it, unless its config
+ * contested in E. The votes and pledges of a contested node do not count, and no pledge is given to it, unless its config
  * epoch is greater than E. So the candidate that has won in E counts, because it has won every election before E. The old
  * primary does not, until it has been elected anew in a greater epoch ({@link Reelection}). That cancels the result of E.
  *
@@ -35,7 +35,7 @@ import java.util.WeakHashMap;
  */
 public final class UnresolvedElections {
 
-    /** The number of contested nodes that fit into one heartbeat. If there are more, this node gives no promise and no vote. */
+    /** The number of contested nodes that fit into one heartbeat. If there are more, this node gives no pledge and no vote. */
     static final int LIMIT = GossipSection.ENTRIES_LIMIT;
 
     /** A node whose answer may settle a contest is asked again after this time at the earliest. */
@@ -80,7 +80,7 @@ public final class UnresolvedElections {
         }
     }
 
-    /** Whether the votes and promises of a node with this config epoch do not count, because the node is contested. */
+    /** Whether the votes and pledges of a node with this config epoch do not count, because the node is contested. */
     public static boolean bars(Node node, long configEpoch) {
         return node.contestedEpoch > 0 && configEpoch <= node.contestedEpoch;
     }
@@ -256,7 +256,7 @@ public final class UnresolvedElections {
     }
 
     /**
-     * Whether this node may give promises and votes: it is not contested itself, and one heartbeat can name all contested
+     * Whether this node may give pledges and votes: it is not contested itself, and one heartbeat can name all contested
      * nodes.
      */
     public boolean mayGiveWord() {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The votes that this node gives to replicas that want to replace their failed primary. It gives at most one vote per epoch,
  * even if it crashes in between. Otherwise two nodes could win the same election. So a vote is on disk before it is sent. If a
- * promise to the primary forbids a vote, the vote waits until the promise is over ({@link Promises}).
+ * pledge to the primary forbids a vote, the vote waits until the pledge is over ({@link Pledges}).
  *
  * <p>A node that was restored from the previous generation of its nodes file may have forgotten a vote. It votes again only
  * when every election with that vote is over. So it waits as long as an election can last, and until it has heard from a
@@ -37,7 +37,7 @@ public final class Votes {
 
     private static final long RIVAL_PAUSE_MS = 500;
 
-    /** A request for a vote that this node decides when no promise forbids the vote any more. */
+    /** A request for a vote that this node decides when no pledge forbids the vote any more. */
     private record Waiting(Node candidate, BusHeader request, Link link) {}
 
     /**
@@ -49,7 +49,7 @@ public final class Votes {
 
     private final ClusterState state;
     private final Messages messages;
-    private final Promises promises;
+    private final Pledges pledges;
     private final UnresolvedElections unresolved;
     private final Lease lease;
     private final RemoteGrants grants;
@@ -73,13 +73,13 @@ public final class Votes {
     Votes(
             ClusterState state,
             Messages messages,
-            Promises promises,
+            Pledges pledges,
             UnresolvedElections unresolved,
             Lease lease,
             RemoteGrants grants) {
         this.state = state;
         this.messages = messages;
-        this.promises = promises;
+        this.pledges = pledges;
         this.unresolved = unresolved;
         this.lease = lease;
         this.grants = grants;
@@ -110,7 +110,7 @@ public final class Votes {
         return forgetfulSinceMs < 0 && state.out.failure() == null;
     }
 
-    /** Grants the vote at once, or later if a promise forbids it now. If this node refuses the vote, it logs the reason. */
+    /** Grants the vote at once, or later if a pledge forbids it now. If this node refuses the vote, it logs the reason. */
     public void requested(Node candidate, BusHeader request, Link link) {
         if (!state.myself.isVoter()) {
             return;
@@ -120,7 +120,7 @@ public final class Votes {
             vote(candidate, request, link);
         } else if (refusal != null) {
             state.warning("Failover auth denied to " + candidate + ": " + refusal);
-        } else if (promises.forbid(candidate, request)) {
+        } else if (pledges.forbid(candidate, request)) {
             await(new Waiting(candidate, request, link));
         } else {
             grant(candidate, request, link);
@@ -196,7 +196,7 @@ public final class Votes {
     }
 
     /**
-     * Marks the nodes against which a vote is waiting. They get no more promises, as the vote would otherwise wait for ever.
+     * Marks the nodes against which a vote is waiting. They get no more pledges, as the vote would otherwise wait for ever.
      * Besides the primary, such a node may be one that has since got one of the slots.
      */
     private void markWaiting() {
@@ -209,11 +209,11 @@ public final class Votes {
                 }
             }
         }
-        promises.giveNoMoreTo(marked);
+        pledges.giveNoMoreTo(marked);
     }
 
     /**
-     * To be called after every input. Gives the waiting votes that no promise forbids any more, and drops the requests that
+     * To be called after every input. Gives the waiting votes that no pledge forbids any more, and drops the requests that
      * would be refused now.
      */
     void step() {
@@ -222,7 +222,7 @@ public final class Votes {
         }
         List<Waiting> due = new ArrayList<>();
         for (Waiting each : waiting.values()) {
-            if (refusal(each.candidate, each.request) != null || !promises.forbid(each.candidate, each.request)) {
+            if (refusal(each.candidate, each.request) != null || !pledges.forbid(each.candidate, each.request)) {
                 due.add(each);
             }
         }
@@ -265,7 +265,7 @@ public final class Votes {
                 return "it has a successor";
             }
             boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.isVoter();
-            return asksAnew && promises.ownsWhatItClaims(candidate, request) ? null : "it is a master node";
+            return asksAnew && pledges.ownsWhatItClaims(candidate, request) ? null : "it is a master node";
         }
         return candidate.primary == null
                 ? "I don't know its master"

@@ -160,7 +160,7 @@ public final class Gossip {
         this.pinging = new Pinging(state, messages, links, health);
         this.calm = new Calm(state, pinging);
         this.membership = new Membership(state, links, blacklist, pinging);
-        this.failures = new FailureDetector(state, messages, safety.promises());
+        this.failures = new FailureDetector(state, messages, safety.pledges());
         this.rollCall = new RollCall(state, messages);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);

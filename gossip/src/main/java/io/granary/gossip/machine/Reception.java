@@ -284,7 +284,7 @@ final class Reception {
         if (sure && (informed || sender == state.myself.primary) && handOver.agrees(sender, ping.header())) {
             messages.confirmation(link, ping);
         } else {
-            messages.answer(link, sender, ping, informed ? safety.promises().give(sender, ping.header()) : 0);
+            messages.answer(link, sender, ping, informed ? safety.pledges().give(sender, ping.header()) : 0);
         }
     }
 

@@ -4,7 +4,7 @@ import io.granary.gossip.BusMessage;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
-import io.granary.gossip.failover.Promises;
+import io.granary.gossip.failover.Pledges;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.GossipSection;
 import io.granary.gossip.state.Link;
@@ -21,7 +21,7 @@ import java.util.Set;
 /**
  * Which nodes have failed. One node alone only suspects another (PFAIL): a node timeout has passed since it sent a ping,
  * and no byte came from the node meanwhile, on any link. If a connection broke and the node's host says that no process
- * listens on the port any more, the suspicion begins as soon as this node's promise to it has ended. Suspicions travel in
+ * listens on the port any more, the suspicion begins as soon as this node's pledge to it has ended. Suspicions travel in
  * gossip, and at once to the nodes that can act on them. When a majority of the primaries with slots, this one counted,
  * suspects the same node within two timeouts, it has failed (FAIL). The node that notices it first tells all others.
  *
@@ -52,7 +52,7 @@ public final class FailureDetector {
 
     private final ClusterState state;
     private final Messages messages;
-    private final Promises promises;
+    private final Pledges pledges;
 
     /** The nodes whose hosts refuse connections, each with the time of the first refusal. */
     private final Map<Node, Long> refusing = new LinkedHashMap<>();
@@ -60,10 +60,10 @@ public final class FailureDetector {
     private final Set<Node> unreported = new LinkedHashSet<>();
     private long deafUntilMs;
 
-    public FailureDetector(ClusterState state, Messages messages, Promises promises) {
+    public FailureDetector(ClusterState state, Messages messages, Pledges pledges) {
         this.state = state;
         this.messages = messages;
-        this.promises = promises;
+        this.pledges = pledges;
     }
 
     /**
@@ -148,7 +148,7 @@ public final class FailureDetector {
         if (!refusing.isEmpty()) {
             refusing.entrySet().removeIf(each -> each.getKey().isFailing() || isBack(each.getKey(), each.getValue()));
             for (Node node : refusing.keySet().toArray(Node[]::new)) {
-                if (!promises.bind(node)) {
+                if (!pledges.bind(node)) {
                     refusing.remove(node);
                     suspect(node);
                 }

@@ -2,7 +2,7 @@ package io.granary.gossip.members;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.failover.Lease;
-import io.granary.gossip.failover.Promises;
+import io.granary.gossip.failover.Pledges;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
@@ -11,10 +11,10 @@ import io.granary.gossip.state.Node;
 /**
  * Which nodes are pinged, and when. (1) Once a second, the node of five random ones that was silent longest. (2) Any node
  * that was silent for half the node timeout, so that each is asked at least once within a timeout. (3) All nodes, while
- * this node must find out whether its own claims still hold. (4) A primary pings the other primaries for their promises
+ * this node must find out whether its own claims still hold. (4) A primary pings the other primaries for their pledges
  * ({@link Lease}), three times as often as those run out. In a large cluster that is most of all traffic. So there such
  * pings rarely carry gossip, and go to a majority and a few more. While no client writes and the cluster does not change, the
- * primary asks for no promises.
+ * primary asks for no pledges.
  */
 public final class Pinging {
 
@@ -34,7 +34,7 @@ public final class Pinging {
 
     private static final int ASKING_TICKS = 8;
 
-    /** In a larger cluster, a primary asks half of the primaries for promises, and one in this many more. */
+    /** In a larger cluster, a primary asks half of the primaries for pledges, and one in this many more. */
     private static final int SPARE_SHARE = 10;
 
     /** After this time without a change in the cluster, a lease that no write needs is not renewed. */
@@ -86,7 +86,7 @@ public final class Pinging {
         }
     }
 
-    /** Whether this node has to ask the voters for new promises with the next ticks. */
+    /** Whether this node has to ask the voters for new pledges with the next ticks. */
     boolean renewsLease() {
         return state.myself.isVoter() && !leaseMayEnd();
     }
@@ -130,7 +130,7 @@ public final class Pinging {
         if (!me.isVoter()) {
             return;
         }
-        long promiseMs = Promises.lengthMs(state);
+        long pledgeMs = Pledges.lengthMs(state);
         int size = state.size();
         int left = size <= SMALL ? size : size / 2 + size / SPARE_SHARE;
         int count = state.nodes().size();
@@ -139,22 +139,22 @@ public final class Pinging {
             Node node = state.nodes().get((first + i) % count);
             Link link = node.openLink();
             if (link != null && node.isVoter() && !node.isFailing()) {
-                left -= node.askedSequence != 0 && state.nowMs - node.askedMs > promiseMs ? 0 : 1;
-                askForPromise(link, node, promiseMs, size);
+                left -= node.askedSequence != 0 && state.nowMs - node.askedMs > pledgeMs ? 0 : 1;
+                askForPledge(link, node, pledgeMs, size);
             }
         }
     }
 
     /**
-     * Asks a voter for a new promise if it is due. The answer of a redis-server or Valkey voter counts for a node timeout, so
+     * Asks a voter for a new pledge if it is due. The answer of a redis-server or Valkey voter counts for a node timeout, so
      * it is asked less often. If an answer is late, the voter is asked again.
      */
-    private void askForPromise(Link link, Node node, long promiseMs, int size) {
+    private void askForPledge(Link link, Node node, long pledgeMs, int size) {
         if (node.newest == null) {
             if (canBePinged(node) && state.nowMs - node.answeredPingSentMs > state.settings.nodeTimeoutMs() / 3) {
                 messages.ping(link);
             }
-        } else if (state.nowMs - node.askedMs >= (node.askedSequence == 0 ? promiseMs / 3 : promiseMs)) {
+        } else if (state.nowMs - node.askedMs >= (node.askedSequence == 0 ? pledgeMs / 3 : pledgeMs)) {
             boolean gossip = size <= SMALL || state.nowMs - node.gossipedMs > state.settings.nodeTimeoutMs() / 2;
             messages.inquire(link, gossip);
         }

@@ -41,7 +41,7 @@ public final class GossipSection {
                 node.contestedEpoch);
     }
 
-    /** The contested nodes. A Granary node must know them whenever it receives a vote or a promise of this node. */
+    /** The contested nodes. A Granary node must know them whenever it receives a vote or a pledge of this node. */
     List<GossipEntry> contested(@Nullable Node receiver) {
         List<GossipEntry> entries = new ArrayList<>();
         if (receiver != null && receiver.newest != null) {

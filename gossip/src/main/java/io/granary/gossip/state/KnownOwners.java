@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * have no member in common with that of another node. And a decision that a majority has stored is forgotten when these voters leave,
  * unless the remaining and the new voters learn it.
  *
- * <p>THE RULE. A question to a voter has a digest of the shards that vote. If the voter knows other shards, it neither promises nor
+ * <p>THE RULE. A question to a voter has a digest of the shards that vote. If the voter knows other shards, it neither pledges nor
  * confirms. The node then asks again, with a fingerprint of each claim that it knows. The voter sends an UPDATE for each other claim before
  * it answers. So the node counts the answer only when it knows what the voter knows. A candidate always sends its fingerprints, and so do
  * a primary whose claim changes the set of voters, and a node that may have started from an older file.

@@ -76,11 +76,11 @@ final class MessageHeaders {
     }
 
     /** The data for other Granary nodes in the message that was numbered last. */
-    BusHeader.Stamp stamp(long answered, int promiseMs) {
+    BusHeader.Stamp stamp(long answered, int pledgeMs) {
         boolean standing = state.failover.standing || state.failover.succeeded != null;
         boolean counted = state.data.replication.counted() != null;
         return new BusHeader.Stamp(
-                boot, sequence, answered, promiseMs, standing, state.data.behind, false, counted, state.myself.historyEpoch,
+                boot, sequence, answered, pledgeMs, standing, state.data.behind, false, counted, state.myself.historyEpoch,
                 answered == 0 ? state.size() : 0);
     }
 }

@@ -120,14 +120,14 @@ public final class Messages {
      * The answer to a ping. It contains gossip only if the ping did. A new node that knows no other node yet sends no
      * gossip, and must receive some: it may wait long for a ping of its own, or be unable to receive pings.
      */
-    public void answer(Link link, Node asker, BusMessage.Heartbeat ping, int promiseMs) {
+    public void answer(Link link, Node asker, BusMessage.Heartbeat ping, int pledgeMs) {
         BusHeader.Stamp asked = ping.header().stamp();
         BusHeader header = headers.next();
         // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
         boolean provisional = !state.out.isStored(asker.storedFrom)
                 && (asker.isPrimary() && !asker.isVoter() || !state.myself.isVoter() && isAloneInFile());
         if (asked != null && !provisional) {
-            header = header.with(headers.stamp(asked.sequence(), promiseMs));
+            header = header.with(headers.stamp(asked.sequence(), pledgeMs));
         }
         boolean gossips = asked == null
                 || ping.describesSender()

@@ -177,7 +177,7 @@ public final class Node {
         this.createdMs = createdMs;
     }
 
-    /** The node now runs redis-server or Valkey, which promises nothing. Redis can continue with Granary's nodes file. */
+    /** The node now runs redis-server or Valkey, which pledges nothing. Redis can continue with Granary's nodes file. */
     public void becameForeign() {
         newest = null;
         readsExtensions = false;

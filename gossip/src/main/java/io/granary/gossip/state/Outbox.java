@@ -102,7 +102,7 @@ public final class Outbox {
         return generation;
     }
 
-    /** Why the last save failed; null if it succeeded. After a failed save this node must not promise anything. */
+    /** Why the last save failed; null if it succeeded. After a failed save this node must not vote or confirm. */
     public @Nullable String failure() {
         return failure;
     }

@@ -26,7 +26,7 @@ public final class OwnHandOver {
     public @Nullable Node rival;
 
     /**
-     * Whether this node gives no votes and no promises, because its claim adds or removes a voter, and no majority of the former voters has
+     * Whether this node gives no votes and no pledges, because its claim adds or removes a voter, and no majority of the former voters has
      * stored that yet. Otherwise the nodes that have heard two such changes could form a majority of their own.
      */
     public boolean abstains;

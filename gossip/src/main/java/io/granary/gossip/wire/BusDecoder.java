@@ -150,13 +150,13 @@ public final class BusDecoder {
                         in.getLong(BusLayout.BOOT_AT),
                         in.getLong(BusLayout.SEQUENCE_AT),
                         in.getLong(BusLayout.ANSWERED_AT),
-                        answer ? unsigned(in, BusLayout.PROMISE_AT) : 0,
+                        answer ? unsigned(in, BusLayout.PLEDGE_AT) : 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_STANDING) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_BEHIND) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_SURE) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_COUNTED) != 0,
                         historyEpoch(in),
-                        answer ? 0 : unsigned(in, BusLayout.PROMISE_AT))
+                        answer ? 0 : unsigned(in, BusLayout.PLEDGE_AT))
                 : null;
     }
 

@@ -129,7 +129,7 @@ public final class BusEncoder {
         out.putLong(BusLayout.BOOT_AT, stamp.boot());
         out.putLong(BusLayout.SEQUENCE_AT, stamp.sequence());
         out.putLong(BusLayout.ANSWERED_AT, stamp.answered());
-        putShort(out, BusLayout.PROMISE_AT, stamp.answered() == 0 ? stamp.voters() : stamp.promiseMs());
+        putShort(out, BusLayout.PLEDGE_AT, stamp.answered() == 0 ? stamp.voters() : stamp.pledgeMs());
         out.put(BusLayout.STAMP_VERSION_AT, (byte) BusLayout.STAMP_VERSION);
         out.put(BusLayout.STAMP_FLAGS_AT, (byte) ((stamp.behind() ? BusLayout.STAMP_BEHIND : 0)
                 | messageFlags >> BusLayout.STAMP_MESSAGE_FLAGS_SHIFT & BusLayout.STAMP_MESSAGE_FLAGS_MASK

@@ -25,7 +25,7 @@ final class BusLayout {
     static final int BOOT_AT = STAMP_AT + 2;
     static final int SEQUENCE_AT = STAMP_AT + 10;
     static final int ANSWERED_AT = STAMP_AT + 18;
-    static final int PROMISE_AT = STAMP_AT + 26;
+    static final int PLEDGE_AT = STAMP_AT + 26;
     static final int STAMP_VERSION_AT = STAMP_AT + 28;
     static final int STAMP_FLAGS_AT = STAMP_AT + 29;
     static final int SECOND_PORT_AT = 2246;
@@ -57,8 +57,8 @@ final class BusLayout {
 
     /**
      * "Gr" marks Granary's stamp, which fills all thirty bytes that Redis leaves unused: mark (2 bytes), boot (8), sequence
-     * (8), answered (8), promise in ms (2), version (1), flags (1). A newer version may only add flags. A message that is no
-     * answer has the number of voters in place of a promise, which release 0.2 does not read there.
+     * (8), answered (8), pledge in ms (2), version (1), flags (1). A newer version may only add flags. A message that is no
+     * answer has the number of voters in place of a pledge, which release 0.2 does not read there.
      */
     static final int STAMP_MARK = 0x4772;
 

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How long a promise is valid, to the millisecond, and which nodes get none. The subject is one of three primaries. */
+/** How long a pledge is valid, to the millisecond, and which nodes get none. The subject is one of three primaries. */
 final class LeaseTest {
 
-    private static final int PROMISE_MS = 250;
+    private static final int PLEDGE_MS = 250;
 
     private final Subject subject = Subject.fresh();
     private final Peer one = new Peer(subject, 'a');
@@ -48,28 +48,28 @@ final class LeaseTest {
         ping(peer);
     }
 
-    private void stamp(Peer peer, long answered, int promiseMs) {
-        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, promiseMs, false, false, false);
+    private void stamp(Peer peer, long answered, int pledgeMs) {
+        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, pledgeMs, false, false, false);
     }
 
-    /** A peer asks the subject for a promise. Returns the length of the promise in milliseconds. */
+    /** A peer asks the subject for a pledge. Returns the length of the pledge in milliseconds. */
     private int ping(Peer peer) {
         subject.outputs.clear();
         stamp(peer, 0, 0);
         peer.ping();
-        return promised(peer);
+        return pledged(peer);
     }
 
-    /** The length of the promise in the answer to the last ping of a peer. */
-    private int promised(Peer peer) {
+    /** The length of the pledge in the answer to the last ping of a peer. */
+    private int pledged(Peer peer) {
         return subject.sent(BusMessage.Heartbeat.class).stream()
                 .filter(sent -> sent.header().stamp().answered() == peer.stamp.sequence())
-                .mapToInt(sent -> sent.header().stamp().promiseMs())
+                .mapToInt(sent -> sent.header().stamp().pledgeMs())
                 .max().orElseThrow();
     }
 
     private void answer(Peer peer, long asked) {
-        stamp(peer, asked, PROMISE_MS);
+        stamp(peer, asked, PLEDGE_MS);
         peer.pong();
     }
 
@@ -107,13 +107,13 @@ final class LeaseTest {
     }
 
     @Test
-    void aPromiseIsCountedFromThePingAndLessWhatClocksMayDiffer() {
+    void aPledgeIsCountedFromThePingAndLessWhatClocksMayDiffer() {
         long asked = asks(one);
         long askedMs = subject.nowMs;
         subject.nowMs += 40;
         subject.outputs.clear();
         answer(one, asked);
-        assertEquals(List.of(askedMs + PROMISE_MS - PROMISE_MS / 16 - 2), ends());
+        assertEquals(List.of(askedMs + PLEDGE_MS - PLEDGE_MS / 16 - 2), ends());
     }
 
     private long pings() {
@@ -164,7 +164,7 @@ final class LeaseTest {
         assertEquals(List.of(), ends());
     }
 
-    /** A redis-server can start with Granary's nodes file, but it makes no promises. */
+    /** A redis-server can start with Granary's nodes file, but it makes no pledges. */
     @Test
     void aVoterInWhosePlaceRedisRunsIsCountedAsOneOfItsKind() {
         for (Peer each : List.of(one, two)) {
@@ -182,7 +182,7 @@ final class LeaseTest {
     }
 
     @Test
-    void thePromiseOfAContestedVoterIsWorthNothing() {
+    void thePledgeOfAContestedVoterIsWorthNothing() {
         long asked = asks(one);
         stamp(two, 0, 0);
         two.currentEpoch = 9;
@@ -215,8 +215,8 @@ final class LeaseTest {
     }
 
     @Test
-    void aNewVoterDoesNotVoteForTheLengthOfTwoPromises() {
-        // an earlier process of this node may have made promises, which end later than those of this process
+    void aNewVoterDoesNotVoteForTheLengthOfTwoPledges() {
+        // an earlier process of this node may have made pledges, which end later than those of this process
         requestInEpoch(9);
         subject.pass(300);
         assertEquals(0, votes());
@@ -225,40 +225,40 @@ final class LeaseTest {
     }
 
     @Test
-    void aVoteWaitsForTheEndOfThePromiseAndMeanwhileNothingMoreIsPromised() {
+    void aVoteWaitsForTheEndOfThePledgeAndMeanwhileNothingMoreIsPledged() {
         subject.pass(1000);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
         requestInEpoch(9);
-        subject.pass(PROMISE_MS / 2);
+        subject.pass(PLEDGE_MS / 2);
         assertEquals(0, votes());
         assertEquals(0, ping(one));
-        assertEquals(PROMISE_MS, ping(two));
-        subject.pass(PROMISE_MS / 2 + 100);
+        assertEquals(PLEDGE_MS, ping(two));
+        subject.pass(PLEDGE_MS / 2 + 100);
         assertEquals(1, votes());
     }
 
     @Test
     void aVoteDoesNotWaitForAPrimaryThatHandsOver() {
         subject.pass(1000);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
         request(replica, 9, true);
         assertEquals(1, votes());
         assertEquals(0, ping(one));
     }
 
     @Test
-    void aVoteWaitsForThePromiseToAPrimaryThatDoesNotHandOver() {
+    void aVoteWaitsForThePledgeToAPrimaryThatDoesNotHandOver() {
         subject.pass(1000);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
         // the subject does not know yet that the candidate now follows another primary
         replica.primary = two.id;
         request(replica, 9, true);
         assertEquals(0, votes());
-        subject.pass(PROMISE_MS + 100);
+        subject.pass(PLEDGE_MS + 100);
         assertEquals(1, votes());
     }
 
-    /** A replica of the subject. The subject has promises and may vote. */
+    /** A replica of the subject. The subject has pledges and may vote. */
     private Peer successor(char digit) {
         Peer successor = new Peer(subject, digit);
         successor.primary = subject.gossip.myself();
@@ -270,7 +270,7 @@ final class LeaseTest {
     }
 
     @Test
-    void aPrimaryThatHandsOverGoesOnByThePromisesThatItHas() {
+    void aPrimaryThatHandsOverGoesOnByThePledgesThatItHas() {
         request(successor('d'), 9, true);
         assertEquals(1, votes());
         assertEquals(List.of(), ends());
@@ -321,16 +321,16 @@ final class LeaseTest {
     }
 
     @Test
-    void whomItHasVotedAgainstItPromisesNothing() {
+    void whomItHasVotedAgainstItPledgesNothing() {
         subject.pass(1000);
         requestInEpoch(9);
         assertEquals(1, votes());
         assertEquals(0, ping(one));
-        assertEquals(PROMISE_MS, ping(two));
+        assertEquals(PLEDGE_MS, ping(two));
         one.configEpoch = 10;
         one.currentEpoch = 10;
         ping(one);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
     }
 
     @Test
@@ -371,32 +371,32 @@ final class LeaseTest {
         }
         one.slots = SlotSet.of(1);
         ping(one);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
     }
 
     /** The subject is one of the majority. With half of an even number, the other half could elect a successor. */
     @ParameterizedTest
     @CsvSource({"3, 1", "4, 2", "5, 2", "6, 3"})
-    void aLeaseNeedsThePromisesOfAMajority(int primaries, int needed) {
+    void aLeaseNeedsThePledgesOfAMajority(int primaries, int needed) {
         List<Peer> voters = new ArrayList<>(List.of(one, two));
         for (int i = 3; i < primaries; i++) {
             Peer further = new Peer(subject, (char) ('a' + i));
             speaks(further, i - 2, SlotSet.of(10 + i));
             voters.add(further);
         }
-        subject.nowMs += PROMISE_MS;
+        subject.nowMs += PLEDGE_MS;
         subject.outputs.clear();
         subject.pass(100);
 
-        for (int promises = 1; promises <= needed; promises++) {
-            Peer voter = voters.get(promises - 1);
+        for (int pledges = 1; pledges <= needed; pledges++) {
+            Peer voter = voters.get(pledges - 1);
             pingsTo(voter).forEach(asked -> answer(voter, asked));
-            assertEquals(promises == needed, ends().stream().anyMatch(untilMs -> untilMs > subject.nowMs), promises + " promises");
+            assertEquals(pledges == needed, ends().stream().anyMatch(untilMs -> untilMs > subject.nowMs), pledges + " pledges");
         }
     }
 
     @Test
-    void thePromiseOfANodeThatHasBecomeAReplicaIsWorthNothing() {
+    void thePledgeOfANodeThatHasBecomeAReplicaIsWorthNothing() {
         long asked = asks(two);
         two.primary = one.id;
         speaks(two, 4, one.slots);
@@ -408,10 +408,10 @@ final class LeaseTest {
     }
 
     @Test
-    void aPromiseLastsAsLongAsTheVoterHasSaid() {
+    void aPledgeLastsAsLongAsTheVoterHasSaid() {
         subject.pass(1000);
-        assertEquals(PROMISE_MS, ping(one));
-        subject.nowMs += PROMISE_MS;
+        assertEquals(PLEDGE_MS, ping(one));
+        subject.nowMs += PLEDGE_MS;
 
         requestInEpoch(9);
         assertEquals(0, votes());
@@ -423,16 +423,16 @@ final class LeaseTest {
 
     /** The new owner of the slot may be the successor of this primary. */
     @Test
-    void aPrimaryThatClaimsASlotOfALaterOwnerGetsNoPromise() {
+    void aPrimaryThatClaimsASlotOfALaterOwnerGetsNoPledge() {
         speaks(two, 5, SlotSet.of(2, 3));
         assertEquals(0, ping(one));
 
         one.slots = SlotSet.of(1);
-        assertEquals(PROMISE_MS, ping(one));
+        assertEquals(PLEDGE_MS, ping(one));
     }
 
     @Test
-    void aVoterThatMayHaveASuccessorPromisesNothing() {
+    void aVoterThatMayHaveASuccessorPledgesNothing() {
         two.currentEpoch = 9;
         stamp(two, 0, 0);
         two.ping(new GossipEntry(subject.gossip.myself(), 0, 0, "10.0.0.5", 7000, 0, 17000, 1, 9));
@@ -440,15 +440,15 @@ final class LeaseTest {
         assertEquals(0, ping(one));
     }
 
-    /** A vote against such a primary does not wait. So a promise to it would not be kept. */
+    /** A vote against such a primary does not wait. So a pledge to it would not be kept. */
     @Test
-    void aPrimaryThatHasPausedOrIsBehindGetsNoPromise() {
+    void aPrimaryThatHasPausedOrIsBehindGetsNoPledge() {
         one.messageFlags = BusHeader.PAUSED;
         assertEquals(0, ping(one));
 
         subject.outputs.clear();
         two.stamp = new BusHeader.Stamp(two.busPort, ++sequence, 0, 0, false, true, false);
         two.ping();
-        assertEquals(0, promised(two));
+        assertEquals(0, pledged(two));
     }
 }

@@ -147,7 +147,7 @@ final class OwnElectionTest {
         return replica;
     }
 
-    /** Returns when the winner may vote: its predecessor may have made promises. */
+    /** Returns when the winner may vote: its predecessor may have made pledges. */
     private void winByForce(long epoch, Peer predecessor) {
         assertEquals("OK", order(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE)));
         vote(predecessor, epoch);

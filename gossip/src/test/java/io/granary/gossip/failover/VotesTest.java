@@ -48,7 +48,7 @@ final class VotesTest {
         subject.outputs.clear();
     }
 
-    /** Makes the subject a voter. A new voter delays its votes, because its predecessor may have made promises. */
+    /** Makes the subject a voter. A new voter delays its votes, because its predecessor may have made pledges. */
     private static void becomesVoter(Subject subject) {
         subject.ask(new OperatorRequest.AddSlots(new int[] {5}));
         subject.pass(600);

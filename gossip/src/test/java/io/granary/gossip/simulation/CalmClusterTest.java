@@ -71,7 +71,7 @@ final class CalmClusterTest {
     void theFirstWriteGetsTheLeaseAfterARoundTrip(long seed) {
         startCalm(seed);
         SimulatedNode primary = simulation.node(1);
-        // each of the rare pings gets a promise, too
+        // each of the rare pings gets a pledge, too
         within(5000, primary::leaseIsOver);
         assertThat(primary.holdsLease()).isFalse();
         within(20, primary::holdsLease);

@@ -32,7 +32,7 @@ final class ClusterSizeTest {
         long before = simulation.network().messages();
         simulation.run(2000);
         double perNodeAndSecond = (simulation.network().messages() - before) / 50.0 / 2;
-        // each node asks 30 others for a promise of half a second, three times in that period, and each ping gets an answer
+        // each node asks 30 others for a pledge of half a second, three times in that period, and each ping gets an answer
         assertThat(perNodeAndSecond).isBetween(200.0, 400.0);
     }
 

@@ -329,7 +329,7 @@ final class FailoverTest {
             node(1).pause();
         }
         node(4).ask(new OperatorRequest.Failover(kind), answer -> assertThat(answer.text()).isEqualTo("OK"));
-        // the voters still keep their promises to the old primary
+        // the voters still keep their pledges to the old primary
         assertThat(millisUntil(() -> node(4).view().isMine(0) && node(4).replication().isWritable())).isLessThan(1000);
         if (hung) {
             simulation.run(simulation.random().nextLong(500));

@@ -44,7 +44,7 @@ final class KnownOwnersTest extends OnQuorumCluster {
         assertThatOnlyTheSuccessorHasALease();
     }
 
-    /** Two of the four nodes that promise do not know that they have no vote any more. The third one does. */
+    /** Two of the four nodes that pledge do not know that they have no vote any more. The third one does. */
     @Test
     void aPrimaryHasNoLeaseFromVotersThatHaveGivenTheirLastSlotsAway() {
         start(7);

@@ -112,7 +112,7 @@ final class ManyFailuresTest {
                 : start + " slave " + shard + " 0 0 " + primary + " connected\n";
     }
 
-    /** Clients write from now on. So the primaries hold promises when they fail, which delays their replacement. */
+    /** Clients write from now on. So the primaries hold pledges when they fail, which delays their replacement. */
     private void write() {
         clientsWrite = true;
         pass(500 + simulation.random().nextInt(500));

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 /** A simulated cluster in one thread. The same seed and the same calls always give exactly the same events. */
 final class Simulation {
 
-    /** With so many primaries, a primary asks only some voters for promises. This is also the first seed that plays such a cluster. */
+    /** With so many primaries, a primary asks only some voters for pledges. This is also the first seed that plays such a cluster. */
     static final int MANY_PRIMARIES = 30;
 
     private static final int SEEDS_PER_LARGE_PLAY = 50;

@@ -65,8 +65,8 @@ final class GossipWatch {
         private ClusterView view;
         /** The last request of each candidate, also of this node. */
         private final Map<NodeId, BusHeader> requests = new HashMap<>();
-        /** When the promises of other nodes end at the latest, in the time of this node. */
-        private final Map<NodeId, Long> promisedMs = new HashMap<>();
+        /** When the pledges of other nodes end at the latest, in the time of this node. */
+        private final Map<NodeId, Long> pledgedMs = new HashMap<>();
         /** The texts of synced saves that have not ended yet, by their generation. */
         private final NavigableMap<Long, String> saving = new TreeMap<>();
         private String stored = "";
@@ -95,8 +95,8 @@ final class GossipWatch {
 
         private void received(BusMessage message, long nowMs) {
             BusHeader header = message.header();
-            if (header.stamp() != null && header.stamp().promiseMs() > 0) {
-                promisedMs.merge(header.sender(), nowMs + header.stamp().promiseMs(), Math::max);
+            if (header.stamp() != null && header.stamp().pledgeMs() > 0) {
+                pledgedMs.merge(header.sender(), nowMs + header.stamp().pledgeMs(), Math::max);
             }
             if (header.has(BusHeader.PAUSED)) {
                 pausedOffsets.merge(header.sender(), header.offset(), Math::min);
@@ -154,12 +154,12 @@ final class GossipWatch {
             }
         }
 
-        /** A primary with slots has a lease only as long as a majority has promised, itself included. */
+        /** A primary with slots has a lease only as long as a majority has pledged, itself included. */
         private void checkLease(long untilMs, Decision decision) {
             leaseEndNanos = 0;
             if (untilMs > decision.nowMs() && ownsSlots()) {
-                long promises = 1 + promisedMs.values().stream().filter(endMs -> endMs >= untilMs).count();
-                require(promises > view.size() / 2, "has a lease from only " + promises + " of " + view.size() + " primaries");
+                long pledges = 1 + pledgedMs.values().stream().filter(endMs -> endMs >= untilMs).count();
+                require(pledges > view.size() / 2, "has a lease from only " + pledges + " of " + view.size() + " primaries");
                 leaseEndNanos = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : decision.nanosAt(untilMs - ROUNDING_MS);
             }
         }

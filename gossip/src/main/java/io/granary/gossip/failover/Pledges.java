@@ -8,22 +8,22 @@ import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
- * What this node, as a voter, has promised to primaries. After it has answered a primary's ping, it does not vote against
+ * What this node, as a voter, has pledged to primaries. After it has answered a primary's ping, it does not vote against
  * that primary and reports no refused connection of it for a time ({@link #lengthMs}). Only a replica that waits for its
- * primary to hand over gets a vote at once. {@link Lease} explains what a promise is worth.
+ * primary to hand over gets a vote at once. {@link Lease} explains what a pledge is worth.
  *
- * <p>A new voter does not know what its predecessor has promised, or its own process before a restart. So it votes for no
- * candidate until such promises are over.
+ * <p>A new voter does not know what its predecessor has pledged, or its own process before a restart. So it votes for no
+ * candidate until such pledges are over.
  */
-public final class Promises {
+public final class Pledges {
 
     private static final long LEAST_MS = 250;
 
-    /** The length of a promise grows with the number of primaries, so that each sends a constant number of pings in a second. */
+    /** The length of a pledge grows with the number of primaries, so that each sends a constant number of pings in a second. */
     private static final long PER_PRIMARY_MS = 10;
 
     /**
-     * A failover waits for the promises, so they stop growing at this length. In still larger clusters they last {@link
+     * A failover waits for the pledges, so they stop growing at this length. In still larger clusters they last {@link
      * #PER_PRIMARY_LEAST_MS} for each primary: more than the pause between two pings of release 0.1, which knows no such limit.
      */
     private static final long USUAL_MOST_MS = 2000;
@@ -33,29 +33,29 @@ public final class Promises {
     private final ClusterState state;
     private final UnresolvedElections unresolved;
 
-    /** Until when this node has promised not to vote against each primary. */
+    /** Until when this node has pledged not to vote against each primary. */
     private final Map<Node, Long> untilMs = new WeakHashMap<>();
 
-    /** The nodes that get no promise, because a vote against them waits for the end of the last one. */
+    /** The nodes that get no pledge, because a vote against them waits for the end of the last one. */
     private Set<Node> refused = Set.of();
 
     /** Since when this node is a voter; -1 while it is none. */
     private long voterSinceMs = -1;
 
-    public Promises(ClusterState state, UnresolvedElections unresolved) {
+    public Pledges(ClusterState state, UnresolvedElections unresolved) {
         this.state = state;
         this.unresolved = unresolved;
     }
 
-    /** How long promises are, by the number of primaries with slots. */
+    /** How long pledges are, by the number of primaries with slots. */
     public static long lengthMs(ClusterState state) {
         return Math.min(longestMs(state), Math.max(USUAL_MOST_MS, PER_PRIMARY_LEAST_MS * state.size()));
     }
 
-    /** How long the promises of a node of any release may be. */
+    /** How long the pledges of a node of any release may be. */
     private static long longestMs(ClusterState state) {
         long wantedMs = Math.max(LEAST_MS, PER_PRIMARY_MS * state.size());
-        return Math.min(Math.min(wantedMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PROMISE_LIMIT_MS);
+        return Math.min(Math.min(wantedMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
     }
 
     /** To be called after every input. */
@@ -68,8 +68,8 @@ public final class Promises {
     }
 
     /**
-     * Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no promise. The sender gets
-     * no promise if a vote against it is already waiting, or if another node may own its slots. A sender that has paused its
+     * Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no pledge. The sender gets
+     * no pledge if a vote against it is already waiting, or if another node may own its slots. A sender that has paused its
      * writes gets none either: it does not need one, and its successor would have to wait.
      */
     public int give(Node primary, BusHeader ping) {
@@ -95,7 +95,7 @@ public final class Promises {
         return (int) lengthMs;
     }
 
-    /** Refuses promises to these nodes, and to no others, from now on. */
+    /** Refuses pledges to these nodes, and to no others, from now on. */
     void giveNoMoreTo(Set<Node> nodes) {
         refused = nodes;
     }
@@ -116,13 +116,13 @@ public final class Promises {
         return true;
     }
 
-    /** Whether this node is still bound by a promise to that node. */
+    /** Whether this node is still bound by a pledge to that node. */
     public boolean bind(Node node) {
         return state.myself.isVoter() && !node.paused && !node.behind && state.nowMs <= untilMs.getOrDefault(node, 0L);
     }
 
     /**
-     * Whether a vote for a candidate would break a promise to its primary, or to an owner of a slot that it claims. The promise
+     * Whether a vote for a candidate would break a pledge to its primary, or to an owner of a slot that it claims. The pledge
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
