@@ -40,12 +40,8 @@ public sealed interface Output {
     /** Delete the keys of slots that this node has lost to another. This always follows the view that names the new owner. */
     record DropKeys(int[] slots) implements Output {}
 
-    /**
-     * This primary may serve the data with which it has started ({@link Input.StartedBehind}, {@link Input.StartedWhole}).
-     * Before this output, or until it is told to follow another primary, it must not serve replicas either. The lease and the
-     * view keep clients away.
-     */
-    record ServeBehind() implements Output {}
+    /** This node relies more or less on its data now. That concerns replication: the lease and the view keep clients away. */
+    record DataChanged(DataChange change) implements Output {}
 
     /**
      * This node is a primary from now on: it stops replicating, keeps its data and accepts writes. This always precedes the

@@ -52,7 +52,7 @@ final class Completeness {
             return counted.nodes().contains(state.myself.id) ? null : "My master does not count me for cluster-write-quorum" + LOSS;
         }
         return !isPromised(primary) ? null
-                : state.data.replication.counted() == null ? "I was not in step with my master (cluster-write-quorum)" + LOSS
+                : state.data.replication().counted() == null ? "I was not in step with my master (cluster-write-quorum)" + LOSS
                 : "My master may have excluded me (cluster-write-quorum)" + LOSS;
     }
 
@@ -65,7 +65,7 @@ final class Completeness {
      * The replicas that the primary counts; null if the primary has not named them to this replica in its present config epoch.
      */
     private @Nullable CountedReplicas counted(Node primary) {
-        CountedReplicas told = state.data.replication.counted();
+        CountedReplicas told = state.data.replication().counted();
         return told != null && told.configEpoch() >= primary.configEpoch ? told : null;
     }
 
@@ -76,7 +76,7 @@ final class Completeness {
     /** The nodes with which this replica compares its data. After its last news of a primary that has lost data, any may have counted. */
     private List<Node> compared(Node primary) {
         CountedReplicas counted = counted(primary);
-        boolean all = hasLostData(primary) && (isPromised(primary) || state.data.replication.counted() != null);
+        boolean all = hasLostData(primary) && (isPromised(primary) || state.data.replication().counted() != null);
         return state.nodes().stream().filter(node -> node != state.myself)
                 .filter(node -> all ? !node.isVoter() && node.shard().equals(primary.shard()) && !isForeign(node)
                         : counted != null && counted.nodes().contains(node.id)).toList();

@@ -197,7 +197,7 @@ public final class Election {
      */
     private boolean isFresh(Node primary) {
         ReplicaSettings settings = state.settings.replicas();
-        ReplicationStatus own = state.data.replication;
+        ReplicationStatus own = state.data.replication();
         long timeoutMs = state.settings.nodeTimeoutMs();
         long silenceMs = own.silenceMs();
         long ageMs = silenceMs > timeoutMs ? silenceMs - timeoutMs : silenceMs;

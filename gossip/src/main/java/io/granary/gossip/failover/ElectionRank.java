@@ -71,7 +71,7 @@ final class ElectionRank {
 
     /** Whether this node's data is from a file or an earlier primary, and it was never in step with the one that failed. */
     private boolean isFromBefore() {
-        return !state.data.replication.linked();
+        return !state.data.replication().linked();
     }
 
     /**

@@ -64,8 +64,8 @@ final class Exclusion {
     }
 
     void tick() {
-        long silentEpoch = state.data.replication.silentEpoch();
-        boolean needed = silentEpoch != ReplicationStatus.NO_EPOCH && state.myself.isPrimary() && !state.data.behind;
+        long silentEpoch = state.data.replication().silentEpoch();
+        boolean needed = silentEpoch != ReplicationStatus.NO_EPOCH && state.myself.isPrimary() && state.data.mayChangeClaim();
         String reason = needed && !hasRefusingNode() ? findRefusal() : "";
         if (!reason.isEmpty() && !reason.equals(refusal)) {
             state.warning("A silent replica cannot be excluded: " + reason);
@@ -120,7 +120,7 @@ final class Exclusion {
     private boolean hasNewEpoch() {
         Node me = state.myself;
         return me.isPrimary()
-                && me.configEpoch > state.data.replication.silentEpoch()
+                && me.configEpoch > state.data.replication().silentEpoch()
                 && me.configEpoch == state.storedConfigEpoch
                 && !UnresolvedElections.bars(me, me.configEpoch);
     }

@@ -63,7 +63,7 @@ public final class FailoverOrders {
                 manual.begin();
             }
             case FORCE -> {
-                if (!state.data.replication.synced()) {
+                if (!state.data.replication().synced()) {
                     return "This replica was never in step with its master and has none of its data. "
                             + "Use CLUSTER FAILOVER TAKEOVER to let it take over all the same";
                 }

@@ -1,7 +1,6 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
@@ -74,7 +73,11 @@ final class ForgottenClaims {
         slots.forEach(arrived);
         generation = state.out.nextGeneration();
         state.changedDurably();
-        if (!state.data.behind) {
+        if (state.data.isPresumed()) {
+            // the files are older than the promise, so any replica with data has more
+            state.data.forgetOffset();
+        }
+        if (!state.data.isBehind()) {
             stepDown.begin();
         }
     }
@@ -102,9 +105,8 @@ final class ForgottenClaims {
         }
         if (me.shard(shard)) {
             // the data of that time are those of another shard
-            state.data.newcomer = true;
-            me.offset = 0;
-            me.historyEpoch = ReplicationStatus.NO_EPOCH;
+            state.data.becomeNewcomer();
+            state.data.forgetOffset();
         }
     }
 
@@ -120,7 +122,7 @@ final class ForgottenClaims {
     /** No further claim will be returned. */
     void end() {
         Node me = state.myself;
-        if (any() && state.data.behind) {
+        if (any() && state.data.isBehind()) {
             state.handOver.regained = me.slots().minus(ownInFile);
             SlotSet gone = ownInFile.minus(me.slots());
             state.ownersOf(gone).forEach(owner -> state.dropKeysFor(owner, gone.and(owner.slots())));

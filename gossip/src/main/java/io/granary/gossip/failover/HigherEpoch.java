@@ -81,7 +81,7 @@ public final class HigherEpoch {
         boolean barred = UnresolvedElections.bars(me, me.configEpoch);
         contested |= barred;
         boolean bound = state.handOver.epochBound || state.handOver.awaitsGrant && !urgent;
-        if (confirmation == null || bound || state.data.behind || barred || !confirmation.step()) {
+        if (confirmation == null || bound || !state.data.mayChangeClaim() || barred || !confirmation.step()) {
             return;
         }
         if (contested) {

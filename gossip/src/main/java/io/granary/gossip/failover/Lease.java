@@ -171,7 +171,7 @@ public final class Lease {
         if (state.failover.pausedOffset >= 0) {
             return toldMs;
         }
-        if (state.data.behind || state.recalls()) {
+        if (!state.data.mayServe()) {
             return Long.MIN_VALUE;
         }
         if (isContested()) {

@@ -194,7 +194,7 @@ public final class ManualFailover {
 
     /** To be called when this replica may have applied more of the replication stream. */
     public void step() {
-        ReplicationStatus own = state.data.replication;
+        ReplicationStatus own = state.data.replication();
         if (!complete && primaryOffset >= 0 && own.linked() && own.offset() >= primaryOffset) {
             complete = true;
             state.notice("All master replication stream processed, manual failover can start.");

@@ -32,9 +32,6 @@ public final class OwnRole {
     /** Replication may be told which primary to follow only when this save is on disk. */
     private long storedFrom;
 
-    /** The save which says that this node is no newcomer any more. */
-    private long settledFrom;
-
     /**
      * The offset of the new primary when this node began to follow it. Data of this node beyond that offset belongs to a
      * history that does not continue. So it does not count when replicas compare how much data they have.
@@ -67,20 +64,18 @@ public final class OwnRole {
         state.open.importing.clear();
         if (!me.shard().equals(primary.shard())) {
             state.open.migrating.clear();
+            state.data.becomeNewcomer();
         }
-        state.data.newcomer |= !me.shard().equals(primary.shard());
-        storedFrom = state.data.newcomer ? state.out.nextGeneration() : storedFrom;
+        storedFrom = state.data.isNewcomer() ? state.out.nextGeneration() : storedFrom;
         if (me.primary != primary) {
             boolean handedOver = state.failover.successor == primary && state.failover.pausedOffset >= 0;
             forkKnown = handedOver || tellsFork(primary);
             forkedAt = handedOver ? state.failover.pausedOffset : forkOf(primary);
-            // The link to the former primary says nothing about the new one, from which no data has arrived yet.
-            ReplicationStatus own = state.data.replication;
-            state.data.replication = new ReplicationStatus(own.offset(), own.epoch(), Long.MAX_VALUE, own.synced(), false, null);
+            state.data.primaryChanged();
         }
         state.becomes(me, NodeFlag.REPLICA);
         state.attach(me, primary);
-        if (state.data.newcomer) {
+        if (state.data.isNewcomer()) {
             replicated(ReplicationStatus.UNLINKED);
         }
         state.failover.succeeded = null;
@@ -99,12 +94,7 @@ public final class OwnRole {
         return !forkKnown || primary.offset == 0 ? Long.MAX_VALUE : primary.offset;
     }
 
-    /**
-     * Stores the state of replication. This node tells others its offset only if the offset describes its own data. Without a
-     * completed sync it does not. Neither does the offset of another shard's history, which a replica keeps until it is in sync
-     * with its new primary. A primary that has lost data reports the offset that it had at its start, because later changes
-     * belong to another history.
-     */
+    /** Notes the state of replication, and up to which offset the data of this node belong to the history of its shard. */
     public void replicated(ReplicationStatus status) {
         Node me = state.myself;
         boolean inStep = followsPrimary() && status.synced() && status.linked();
@@ -116,17 +106,11 @@ public final class OwnRole {
             forkKnown = true;
             forkedAt = forkOf(me.primary);
         }
-        if (state.data.newcomer && (me.isReplica() ? inStep : !state.data.behind && !state.recalls())) {
-            state.data.newcomer = false;
-            settledFrom = state.out.nextGeneration();
+        if (state.data.isNewcomer() && (me.isReplica() ? inStep : state.data.mayServe())) {
+            state.data.arrive();
             state.changedDurably();
         }
-        state.data.replication = state.data.newcomer ? ReplicationStatus.UNLINKED : status;
-        if (!state.data.behind) {
-            long offset = inStep ? status.offset() : Math.min(status.offset(), forkedAt);
-            me.offset = state.data.replication.synced() ? offset : 0;
-            me.historyEpoch = me.offset > 0 ? status.epoch() : ReplicationStatus.NO_EPOCH;
-        }
+        state.data.replicated(status, inStep ? Long.MAX_VALUE : forkedAt);
     }
 
     /**
@@ -136,18 +120,13 @@ public final class OwnRole {
      */
     public void yieldToLaterHistories() {
         Node me = state.myself;
-        if (me.isReplica() ? !state.data.replication.linked() : state.data.behind) {
+        if (me.isReplica() ? !state.data.replication().linked() : state.data.isBehind()) {
             for (Node node : state.nodes()) {
                 if (me.hasEarlierHistoryThan(node) && node.shard().equals(me.shard())) {
-                    me.offset = Math.min(me.offset, Math.max(1, node.offset - 1));
+                    state.data.yieldTo(node);
                 }
             }
         }
-    }
-
-    /** Whether this node is a newcomer, or would be one after a crash. */
-    public boolean isNewcomerOnDisk() {
-        return state.data.newcomer || !state.out.isStored(settledFrom);
     }
 
     /** Whether replication already follows this node's present primary. If not, its status may be about the former one. */
@@ -251,7 +230,7 @@ public final class OwnRole {
      * it may serve, because a promotion makes its data the latest history.
      */
     public void tellPromotion() {
-        if (told != null && state.myself.isPrimary() && !state.data.behind) {
+        if (told != null && state.myself.isPrimary() && !state.data.isBehind()) {
             told = null;
             state.out.add(new Output.Promote(state.myself.configEpoch));
         }

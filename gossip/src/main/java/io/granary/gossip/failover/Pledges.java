@@ -84,7 +84,7 @@ public final class Pledges {
                 && !UnresolvedElections.bars(primary, ping.configEpoch())
                 && unresolved.mayGiveWord()
                 && !state.handOver.abstains
-                && !state.recalls()
+                && state.data.mayVote()
                 // the source cannot have heard of a claim that is not stored
                 && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unstored)));
         if (!given) {
@@ -126,7 +126,7 @@ public final class Pledges {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
-        if (state.recalls() || state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
+        if (!state.data.mayVote() || state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
             return true;
         }
         // no voter confirms the claim of a node that is behind, so only its replica can continue that claim

@@ -109,7 +109,7 @@ public final class QuorumConfirmation {
 
     /** Begins the next round if one is needed. Returns whether a majority of these voters has confirmed. */
     public boolean step(Collection<Node> voters) {
-        if (state.recalls() || !isGivenByMajority(voters, _ -> true)) {
+        if (!state.data.mayVote() || !isGivenByMajority(voters, _ -> true)) {
             return false;
         }
         if (isOneRoundEnough(voters) || isGivenByMajority(voters, witnesses::contains)) {

@@ -9,7 +9,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.OwnMemory;
+import io.granary.gossip.state.OwnData.Memory;
 import io.granary.gossip.state.RemoteGrants;
 import java.util.HashSet;
 import java.util.List;
@@ -60,8 +60,10 @@ public final class Recall {
     /** This node has started. */
     public void begin() {
         if (state.nodes().size() > 1) {
-            state.memory = state.settings.replicas().writeQuorum() ? OwnMemory.RECALLING : OwnMemory.UNCHECKED;
+            state.data.enter(state.settings.replicas().writeQuorum() ? Memory.RECALLING : Memory.UNCHECKED);
             forgotten.noteFile();
+        } else {
+            state.data.enter(Memory.TRUSTED);
         }
     }
 
@@ -87,8 +89,8 @@ public final class Recall {
     /** To be called for each message of a member, before this node takes over any claim from it. */
     public void heard(Link link, Node sender, BusMessage message) {
         BusHeader header = message.header();
-        if (state.memory == OwnMemory.UNCHECKED) {
-            state.memory = header.has(BusHeader.HAS_PROMISE) ? OwnMemory.RECALLING : OwnMemory.TRUSTED;
+        if (state.data.memory() == Memory.UNCHECKED) {
+            state.data.enter(header.has(BusHeader.HAS_PROMISE) ? Memory.RECALLING : Memory.TRUSTED);
         }
         if (!(message instanceof BusMessage.Heartbeat heartbeat)) {
             return;
@@ -98,7 +100,7 @@ public final class Recall {
                 messages.returnClaim(link, sender);
             }
             messages.tellGrants(link, grants.toldTo(sender));
-        } else if (heartbeat.type() == MessageType.PONG && !link.inbound && state.recalls()) {
+        } else if (heartbeat.type() == MessageType.PONG && !link.inbound && state.data.recalls()) {
             told(link, sender, heartbeat);
         }
     }
@@ -121,7 +123,7 @@ public final class Recall {
     }
 
     public void tick() {
-        if (!state.recalls()) {
+        if (!state.data.recalls()) {
             return;
         }
         state.keepTicking();
@@ -135,10 +137,10 @@ public final class Recall {
 
     /** To be called after every input, when an election may have been won. A winner knows what its voters know. */
     public void step() {
-        if (state.memory == OwnMemory.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
-            state.memory = OwnMemory.TRUSTED;
-        } else if (state.recalls() && (state.failover.elected || hasEnoughAnswers() && forgotten.areStored())) {
-            state.memory = OwnMemory.TRUSTED;
+        if (state.data.memory() == Memory.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
+            state.data.enter(Memory.TRUSTED);
+        } else if (state.data.recalls() && (state.failover.elected || hasEnoughAnswers() && forgotten.areStored())) {
+            state.data.enter(Memory.TRUSTED);
             answered.clear();
             reliable.clear();
             forgotten.end();

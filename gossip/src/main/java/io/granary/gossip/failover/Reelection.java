@@ -99,7 +99,7 @@ public final class Reelection {
     void step() {
         Node me = state.myself;
         boolean needed = UnresolvedElections.bars(me, me.configEpoch) || wanted != null && !wonWanted || needsLaterClaim();
-        if (!me.isVoter() || !needed || state.failover.successor != null || state.data.behind || state.recalls()
+        if (!me.isVoter() || !needed || state.failover.successor != null || !state.data.mayServe()
                 || state.handOver.epochBound && state.handOver.rival == null && wanted == null) {
             epoch = 0;
             askMs = -1;

@@ -48,7 +48,7 @@ public final class ReplicaMigration {
         int siblings = replicas.getOrDefault(mine, 0);
         boolean spare = siblings > Math.max(settings.migrationBarrier(), 1);
         // a replica that its primary does not serve may have the only copy of some writes
-        boolean keepsData = settings.writeQuorum() && state.data.replication.silenceMs() > state.settings.nodeTimeoutMs();
+        boolean keepsData = settings.writeQuorum() && state.data.replication().silenceMs() > state.settings.nodeTimeoutMs();
         if (orphan != null && state.downReason.isEmpty() && spare && !keepsData && isCandidate(replicas, siblings, orphan)) {
             state.notice("Migrating to orphaned master " + orphan);
             role.follow(orphan);

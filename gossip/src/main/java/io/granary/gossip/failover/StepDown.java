@@ -6,7 +6,6 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
@@ -14,7 +13,6 @@ import io.granary.gossip.state.Node;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How a primary that has started again without all of its data gives up its role.
@@ -70,8 +68,6 @@ public final class StepDown {
     private final Set<Node> answered = new HashSet<>();
     private long askedFrom;
 
-    /** The data of the start, while this primary trusts its files but does not know whether the cluster has a promise; otherwise null. */
-    private @Nullable ReplicationStatus trusted;
     private boolean heardPromise;
     private boolean whole;
     private long sinceMs;
@@ -82,23 +78,24 @@ public final class StepDown {
         this.messages = messages;
     }
 
-    /** This node has started with the files of an orderly shutdown. */
-    public void beginWhole() {
-        whole = true;
-        if (keepsAllWrites()) {
+    /** This node has started. {@code wholeFiles}: with the files of an orderly shutdown. */
+    public void started(boolean wholeFiles) {
+        whole = wholeFiles;
+        boolean doubted = !whole || keepsAllWrites();
+        state.data.start(doubted);
+        if (doubted) {
             begin();
         } else if (state.myself.isVoter() && !hasAnswers()) {
-            trusted = state.data.replication;
+            state.data.presume();
         }
     }
 
     /** This node may lack writes that it has acknowledged. */
-    public void begin() {
+    void begin() {
         if (!leadsData()) {
             return;
         }
-        state.data.behind = true;
-        trusted = null;
+        state.data.fallBehind();
         answered.clear();
         askedFrom = messages.sequence();
         sinceMs = state.nowMs;
@@ -115,7 +112,7 @@ public final class StepDown {
             }
         }
         state.changed();
-        if (mayServe()) {
+        if (isWaitOver()) {
             serve();
         } else if (whole) {
             state.notice("This master serves no client before it knows that no replica has more data (cluster-write-quorum)");
@@ -124,31 +121,24 @@ public final class StepDown {
         }
     }
 
-    /** Whether no replica may copy this primary yet. */
-    public boolean doubts() {
-        return state.data.behind || trusted != null;
-    }
-
     /** A node has sent a message that is newer than all before. */
     void heard(Node sender, BusHeader header) {
         heardPromise |= header.has(BusHeader.HAS_PROMISE);
-        if (trusted != null && heardPromise) {
-            state.myself.offset = trusted.offset();
-            state.myself.historyEpoch = trusted.epoch();
+        if (state.data.isPresumed() && heardPromise) {
             begin();
         }
         // a node that still claims the slots of this one is its predecessor, and will follow it as soon as it knows better
         if (!header.isPrimary() || !header.slots().intersects(state.myself.slots())) {
             unheard.remove(sender);
         }
-        if (state.data.behind && !header.isPrimary()) {
+        if (state.data.isBehind() && !header.isPrimary()) {
             heard.add(sender);
         }
     }
 
     /** The newest message of a node is a heartbeat. The nodes of its gossip are known now. */
     public void told(Node sender, BusMessage.Heartbeat heartbeat) {
-        if (!doubts()) {
+        if (!state.data.isInDoubt()) {
             return;
         }
         BusHeader.Stamp stamp = heartbeat.header().stamp();
@@ -165,18 +155,14 @@ public final class StepDown {
 
     /** To be called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
     void step() {
-        if (trusted != null && (!state.myself.isVoter() || hasAnswers())) {
-            trusted = null;
-            state.out.add(new Output.ServeBehind());
-        } else if (trusted != null) {
-            // a replica that has just started would conclude that its data after this offset were given up
-            state.myself.offset = 0;
-            state.myself.historyEpoch = ReplicationStatus.NO_EPOCH;
-        } else if (state.data.behind && state.myself.isReplica()) {
-            end();
-        } else if (state.data.behind && !leadsData() && !state.recalls()) {
+        if (state.data.isPresumed() && (!state.myself.isVoter() || hasAnswers())) {
+            state.data.accept(isAlone());
+        } else if (state.data.isBehind() && state.myself.isReplica()) {
+            state.data.steppedDown();
+            announceEnd();
+        } else if (state.data.isBehind() && !leadsData() && !state.data.recalls()) {
             serve();
-        } else if (state.data.behind && heard.stream().anyMatch(this::canReplace)) {
+        } else if (state.data.isBehind() && heard.stream().anyMatch(this::canReplace)) {
             messages.admitFailure();
         }
     }
@@ -192,11 +178,11 @@ public final class StepDown {
     }
 
     void tick() {
-        if (!state.data.behind) {
+        if (!state.data.isBehind()) {
             return;
         }
         List<Node> awaited = awaited();
-        if (mayServe()) {
+        if (isWaitOver()) {
             state.out.log(whole ? Output.Level.NOTICE : Output.Level.WARNING,
                     "No replica has more data than this master: it serves what it has");
             serve();
@@ -211,8 +197,8 @@ public final class StepDown {
         return state.settings.replicas().writeQuorum() || heardPromise;
     }
 
-    private boolean mayServe() {
-        return !state.recalls() && awaited().isEmpty() && (!keepsAllWrites() || hasAnswers());
+    private boolean isWaitOver() {
+        return !state.data.recalls() && awaited().isEmpty() && (!keepsAllWrites() || hasAnswers());
     }
 
     /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */
@@ -221,13 +207,17 @@ public final class StepDown {
                 && (!answered.isEmpty() || state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing()));
     }
 
-    private void serve() {
-        state.out.add(new Output.ServeBehind());
-        end();
+    /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */
+    private boolean isAlone() {
+        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing() && node.dataReceivedMs == 0);
     }
 
-    private void end() {
-        state.data.behind = false;
+    private void serve() {
+        state.data.accept(isAlone());
+        announceEnd();
+    }
+
+    private void announceEnd() {
         state.changed();
         messages.endSilence();
         messages.tellGranaryNodes();
@@ -235,7 +225,7 @@ public final class StepDown {
 
     /** The nodes that may have more data than this primary, and must answer or replace it first. */
     public List<Node> awaited() {
-        return !state.data.behind ? List.of() : state.nodes().stream()
+        return !state.data.isBehind() ? List.of() : state.nodes().stream()
                 .filter(node -> node.primary == state.myself || unheard.contains(node))
                 .filter(node -> (!heard.contains(node) || node.hasMoreThan(state.myself)) && !isLost(node)).toList();
     }

@@ -250,7 +250,7 @@ public final class Votes {
         if (state.lastVoteEpoch == state.currentEpoch) {
             return "already voted for epoch " + state.currentEpoch;
         }
-        boolean handsOver = request.has(BusHeader.FORCE_ACK) || state.data.behind && candidate.primary == state.myself;
+        boolean handsOver = request.has(BusHeader.FORCE_ACK) || state.data.isBehind() && candidate.primary == state.myself;
         long handedOverIn = handsOver ? request.currentEpoch() : 0;
         if (!unresolved.mayVoteFor(candidate, handedOverIn)) {
             return "my own place is contested";
@@ -274,7 +274,7 @@ public final class Votes {
 
     private @Nullable String refusalToReplace(Node primary, Node candidate, BusHeader request) {
         boolean ordered = request.has(BusHeader.FORCE_ACK);
-        boolean failed = primary.is(NodeFlag.FAIL) || primary == state.myself && state.data.behind;
+        boolean failed = primary.is(NodeFlag.FAIL) || primary == state.myself && state.data.isBehind();
         if (!failed && !ordered) {
             return "its master is up";
         }

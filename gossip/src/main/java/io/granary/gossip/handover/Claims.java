@@ -162,7 +162,7 @@ final class Claims {
      * null.
      */
     @Nullable String claim(long number, OperatorRequest.ClaimSlots step) {
-        if (!state.myself.isPrimary() || state.data.behind || state.recalls()) {
+        if (!state.myself.isPrimary() || !state.data.mayServe()) {
             return "only a master with all of its data takes slots";
         }
         if (open != null && !open.isBack() && open.job().equals(step.job())) {

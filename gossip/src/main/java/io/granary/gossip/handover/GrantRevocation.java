@@ -48,7 +48,7 @@ final class GrantRevocation {
         if (open == null || open.stage() != Stage.GRANT) {
             return open == null ? "the grant is over" : "the target has claimed the slots";
         }
-        if (state.data.behind) {
+        if (!state.data.mayChangeClaim()) {
             return "this master may have been replaced";
         }
         SlotSet claimed = open.slots().minus(state.abandoned());

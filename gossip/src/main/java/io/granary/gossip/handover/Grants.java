@@ -177,7 +177,7 @@ public final class Grants {
         if (!me.isPrimary() || step.slots().isEmpty() || !me.slots().containsAll(step.slots())) {
             return "these slots are not mine";
         }
-        if (state.data.behind || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch)) {
+        if (!state.data.mayChangeClaim() || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch)) {
             return "this master may have been replaced";
         }
         return step.epoch() <= me.configEpoch ? HandOvers.EPOCH_TOO_LOW : null;

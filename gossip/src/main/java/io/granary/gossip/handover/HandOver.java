@@ -212,7 +212,7 @@ public final class HandOver {
                 && state.out.failure() == null;
         return same && (sender == state.myself.primary
                 || !ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord()
-                        && !state.recalls());
+                        && state.data.mayVote());
     }
 
     public void saveFailed() {
@@ -260,7 +260,7 @@ public final class HandOver {
      * A primary that has given its last slot away remains a primary until its moves are over. Then it follows the new owner.
      */
     private void followSuccessor() {
-        boolean needed = !state.handOver.kept.isEmpty() || imports.expectsSlots() || state.open.mayHaveKeys() || state.recalls();
+        boolean needed = !state.handOver.kept.isEmpty() || imports.expectsSlots() || state.open.mayHaveKeys() || state.data.recalls();
         Node successor = needed ? null : state.handOver.emptiedBy;
         if (successor != null) {
             state.handOver.emptiedBy = null;

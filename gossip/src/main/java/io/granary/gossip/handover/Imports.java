@@ -81,7 +81,7 @@ final class Imports {
      * epoch. Returns the reason for a refusal, or null.
      */
     @Nullable String prepare(long number, OperatorRequest.PrepareClaim step) {
-        if (!state.myself.isPrimary() || state.data.behind) {
+        if (!state.myself.isPrimary() || !state.data.mayChangeClaim()) {
             return "only a master with all of its data takes slots";
         }
         Node source = state.node(step.source());
@@ -203,7 +203,7 @@ final class Imports {
             known.refused = true;
             return "this import is not known here";
         }
-        boolean held = me.configEpoch == step.epoch() && state.storedConfigEpoch == step.epoch() && !state.data.behind
+        boolean held = me.configEpoch == step.epoch() && state.storedConfigEpoch == step.epoch() && state.data.mayChangeClaim()
                 && !UnresolvedElections.bars(me, me.configEpoch);
         known.refused = !held;
         return held ? null : "the epoch is " + me.configEpoch + " now";

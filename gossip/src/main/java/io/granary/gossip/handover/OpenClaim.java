@@ -224,7 +224,7 @@ final class OpenClaim {
         return me.configEpoch >= epoch
                 && state.storedConfigEpoch == me.configEpoch
                 && !UnresolvedElections.bars(me, me.configEpoch)
-                && !state.data.behind
+                && state.data.mayChangeClaim()
                 && !unresolved.isOpenOver(rival)
                 && !unresolved.mayHideWinner(rival, me.configEpoch)
                 && question.step(voters());

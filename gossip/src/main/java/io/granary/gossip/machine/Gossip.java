@@ -41,7 +41,6 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.OwnMemory;
 import io.granary.gossip.state.RemoteGrants;
 import java.util.HashMap;
 import java.util.List;
@@ -115,26 +114,6 @@ public final class Gossip {
         return gossip;
     }
 
-    /** Whether this node has started from a nodes file. */
-    public boolean isRestored() {
-        return loaded != null;
-    }
-
-    /** Whether this node has come from another shard, and may still have the data of that shard. */
-    public boolean isNewcomer() {
-        return state.data.newcomer;
-    }
-
-    /** Whether this node has come from another shard, and its nodes file does not say yet that it has the data of the new one. */
-    public boolean isNewcomerOnDisk() {
-        return role.isNewcomerOnDisk();
-    }
-
-    /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */
-    public boolean isAlone() {
-        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing() && node.dataReceivedMs == 0);
-    }
-
     private Gossip(Node myself, NodesFile.@Nullable Loaded loaded, GossipSettings settings, RandomGenerator random) {
         this.loaded = loaded;
         this.state = new ClusterState(settings, random, myself);
@@ -180,22 +159,12 @@ public final class Gossip {
         return state.myself.id;
     }
 
-    /** Whether this primary serves no client, since a replica may have more than the data with which it has started. */
-    public boolean isBehind() {
-        return state.data.behind;
-    }
-
-    /** Whether no replica may copy this node yet. Even a replica may learn that it has become a primary since its nodes file. */
-    public boolean doubtsData() {
-        return safety.stepDown().doubts() || state.memory != OwnMemory.TRUSTED;
-    }
-
     /** What keeps this node from serving, voting or being elected now. */
     public Hindrances hindrances() {
         Node me = state.myself;
         return new Hindrances(
-                isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
-                health.confirming() || me.isVoter() && state.recalls(),
+                state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
+                health.confirming() || me.isVoter() && state.data.recalls(),
                 me.isVoter() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided());
     }
@@ -255,8 +224,8 @@ public final class Gossip {
         }
         switch (input) {
             case Input.Started _ -> started();
-            case Input.StartedBehind _ -> safety.stepDown().begin();
-            case Input.StartedWhole _ -> safety.stepDown().beginWhole();
+            case Input.StartedBehind _ -> safety.stepDown().started(false);
+            case Input.StartedWhole _ -> safety.stepDown().started(true);
             case Input.Tick _ -> tick();
             case Input.LinkUp up -> links.up(up.link(), up.localIp());
             case Input.LinkDown down -> linkDown(down);
@@ -312,6 +281,7 @@ public final class Gossip {
     }
 
     private List<Output> outputs() {
+        state.data.tellShard();
         role.tellPromotion();
         if (state.takeHealthChanged()) {
             health.update();
@@ -322,6 +292,7 @@ public final class Gossip {
         safety.tellLease();
         role.tellDemotion();
         manual.tellResumption();
+        state.data.tellEndOfStart();
         int[] lost = state.takeLostSlots();
         if (lost.length > 0) {
             state.out.add(new Output.DropKeys(lost));
@@ -360,10 +331,13 @@ public final class Gossip {
         } else {
             state.notice("Node configuration loaded, I'm " + state.myself.id);
         }
+        if (loaded != null && state.nodes().size() == 1) {
+            state.data.restartedAlone();
+        }
         if (loaded != null && loaded.previousGeneration()) {
             state.warning("The previous generation of the nodes file may lack a vote: none are given for a while");
             safety.votes().mayHaveForgotten();
-            mayHaveLostEpoch = state.myself.isVoter() && !state.recalls();
+            mayHaveLostEpoch = state.myself.isVoter() && !state.data.recalls();
         }
         if (state.myself.isVoter()) {
             health.doubt();

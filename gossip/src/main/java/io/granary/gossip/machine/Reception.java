@@ -413,7 +413,9 @@ final class Reception {
         sender.eventInterest = eventInterest;
         sender.sharedVersion = sharedVersion;
         // this replica follows its primary into the other shard next, and its own shard ID changes with that of the primary
-        state.data.newcomer |= sender == state.myself.primary && sender.isReplica() && !shard.equals(state.myself.shard());
+        if (sender == state.myself.primary && sender.isReplica() && !shard.equals(state.myself.shard())) {
+            state.data.becomeNewcomer();
+        }
         if (!hostname.equals(sender.hostname) || !humanName.equals(sender.humanName) || !zone.equals(sender.zone)
                 || priority != sender.priority || !clientPorts.isSame(sender.clientPorts) || sender.shard(shard)) {
             sender.hostname = hostname;

@@ -46,7 +46,7 @@ final class StoredState {
         state.contested().forEach(node -> contested.put(node.id, node.contestedEpoch));
         return new NodesFile(
                 entries, migrating, importing, state.currentEpoch, state.lastVoteEpoch, contested, handOver.stored(),
-                state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.newcomer);
+                state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.isNewcomer());
     }
 
     private NodesFile.Entry entry(Node node) {
@@ -104,7 +104,9 @@ final class StoredState {
         state.storedConfigEpoch = own.configEpoch();
         state.currentEpoch = file.currentEpoch();
         state.lastVoteEpoch = file.lastVoteEpoch();
-        state.data.newcomer = file.newcomer();
+        if (file.newcomer()) {
+            state.data.becomeNewcomer();
+        }
         grants.restore(file.grants());
         unconfirmed.restore(file.arrivals());
         handOver.restore(file.handOvers());

@@ -48,7 +48,7 @@ public final class Calm {
         healthy = state.downReason.isEmpty()
                 && state.contested().isEmpty()
                 && state.failover.pausedOffset < 0
-                && !state.data.behind
+                && !state.data.isBehind()
                 && !state.handOver.epochBound
                 && state.out.failure() == null
                 && !pinging.renewsLease()

@@ -79,7 +79,7 @@ public final class ClusterHealth {
 
     /** Why this node must not serve its slots yet, or empty. */
     private String ownDoubt() {
-        if (state.data.behind) {
+        if (state.data.isBehind()) {
             return "this master has started again, and a replica may have more data";
         }
         return confirming() ? "a majority of the masters has not confirmed the slots of this one yet" : "";

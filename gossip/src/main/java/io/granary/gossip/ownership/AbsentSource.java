@@ -45,7 +45,7 @@ public final class AbsentSource {
             state.open.migrating.clear();
             state.changedDurably();
         }
-        absent = state.isSource() && (contested || state.recalls() || !state.downReason.isEmpty());
+        absent = state.isSource() && (contested || state.data.recalls() || !state.downReason.isEmpty());
         if (!absent) {
             lostClosedSlots = false;
             wasContested = false;

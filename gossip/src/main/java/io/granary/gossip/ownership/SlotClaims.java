@@ -208,7 +208,7 @@ public final class SlotClaims {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.recalls())) {
+        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.data.recalls())) {
             role.followSuccessor(claimer);
         } else if (mine == state.myself) {
             // The slots may still come back, or keys are left. The replicas wait, too, and then go where this node goes.

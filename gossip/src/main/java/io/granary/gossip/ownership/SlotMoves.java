@@ -76,7 +76,7 @@ public final class SlotMoves {
         if (state.myself.configEpoch <= owner.configEpoch) {
             higher.want();
         }
-        return state.storedConfigEpoch <= owner.configEpoch || state.data.behind || state.recalls()
+        return state.storedConfigEpoch <= owner.configEpoch || !state.data.mayServe()
                 || UnresolvedElections.bars(state.myself, state.myself.configEpoch);
     }
 

@@ -36,7 +36,7 @@ final class BusSender {
 
     /** Sends a message, unless it could make this node look healthy while it is behind. */
     void send(Link link, BusMessage message) {
-        if (!state.data.behind || !isWithheld(link)) {
+        if (!state.data.isBehind() || !isWithheld(link)) {
             sendAnyway(link, message);
         }
     }

@@ -29,7 +29,7 @@ public final class ClientMessages {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
             boolean wanted = type == MessageType.PUBLISH || node.shard().equals(state.myself.shard());
-            if (wanted && link != null && !(state.data.behind && BusSender.isForeign(link))) {
+            if (wanted && link != null && !(state.data.isBehind() && BusSender.isForeign(link))) {
                 (link.readsShortHeaders ? shortLinks : links).add(link.number);
             }
         }

@@ -31,7 +31,7 @@ public final class ClusterState {
 
     public final RandomGenerator random;
     public final Outbox out = new Outbox();
-    public final OwnData data = new OwnData();
+    public final OwnData data;
     public final OwnFailover failover = new OwnFailover();
     public final OwnHandOver handOver = new OwnHandOver();
     public final OpenSlots open = new OpenSlots();
@@ -49,8 +49,6 @@ public final class ClusterState {
 
     /** The config epoch of this node that is stored on disk. Other nodes are told only this one. */
     public long storedConfigEpoch;
-
-    public OwnMemory memory = OwnMemory.TRUSTED;
 
     /** The epoch of the last vote granted. */
     public long lastVoteEpoch;
@@ -73,6 +71,7 @@ public final class ClusterState {
         this.settings = settings;
         this.random = random;
         this.myself = myself;
+        this.data = new OwnData(myself, out);
         nodes.add(myself);
     }
 
@@ -285,11 +284,6 @@ public final class ClusterState {
     /** Whether an unconfirmed claim of this node adds or removes a voter. */
     public boolean changesVoters() {
         return handOver.changesVoters || open.changesVoters;
-    }
-
-    /** See {@link OwnMemory#RECALLING}. */
-    public boolean recalls() {
-        return memory == OwnMemory.RECALLING;
     }
 
     public int quorum() {

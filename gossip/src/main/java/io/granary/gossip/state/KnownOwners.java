@@ -40,12 +40,12 @@ public final class KnownOwners {
 
     /** What a ping to a node says about the owners. {@code sure}: the ping asks for a confirmation. */
     List<PingExtension> ofPing(Node receiver, boolean sure) {
-        if (!receiver.comparesOwners || !sure && !state.recalls() && !(receiver.isVoter() && state.myself.isVoter())) {
+        if (!receiver.comparesOwners || !sure && !state.data.recalls() && !(receiver.isVoter() && state.myself.isVoter())) {
             return List.of();
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
         boolean needsAnswer = sure || state.downReason.isEmpty() || state.size() <= ALL_TOLD_MOST;
-        boolean compares = state.recalls() || sure && state.changesVoters() || needsAnswer && knowsOtherVoters(receiver);
+        boolean compares = state.data.recalls() || sure && state.changesVoters() || needsAnswer && knowsOtherVoters(receiver);
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 

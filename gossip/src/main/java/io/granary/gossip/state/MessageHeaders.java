@@ -69,7 +69,7 @@ final class MessageHeaders {
                         ? NodeFlag.bits(me.flags) ^ NodeFlag.PRIMARY.bit() ^ NodeFlag.REPLICA.bit() : NodeFlag.bits(me.flags)),
                 state.downReason.isEmpty(),
                 messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
-                        | (state.memory == OwnMemory.TRUSTED ? 0 : BusHeader.RECALLS)
+                        | (state.data.memory() == OwnData.Memory.TRUSTED ? 0 : BusHeader.RECALLS)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
                         | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
@@ -78,9 +78,9 @@ final class MessageHeaders {
     /** The data for other Granary nodes in the message that was numbered last. */
     BusHeader.Stamp stamp(long answered, int pledgeMs) {
         boolean standing = state.failover.standing || state.failover.succeeded != null;
-        boolean counted = state.data.replication.counted() != null;
+        boolean counted = state.data.replication().counted() != null;
         return new BusHeader.Stamp(
-                boot, sequence, answered, pledgeMs, standing, state.data.behind, false, counted, state.myself.historyEpoch,
+                boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, counted, state.myself.historyEpoch,
                 answered == 0 ? state.size() : 0);
     }
 }

@@ -79,7 +79,7 @@ final class PingExtensions {
         Node primary = state.myself.primary;
         // a cluster with the promise has only Granary nodes, so even the first message may say this
         return receiver != null && (receiver.newest != null || state.settings.promised())
-                && (receiver.behind || state.data.behind || primary != null && primary.behind);
+                && (receiver.behind || state.data.isBehind() || primary != null && primary.behind);
     }
 
     /** The other nodes in the shard of a primary that may have lost data. Its own nodes file may be too old to name them. */

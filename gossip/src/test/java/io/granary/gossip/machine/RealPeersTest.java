@@ -262,7 +262,7 @@ final class RealPeersTest {
                     Thread.startVirtualThread(() -> give(new Input.WritesPaused(status.offset())));
                 }
                 case Output.ResumeWrites _ -> paused = false;
-                case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.ServeBehind _, Output.DropKeys _, Output.Reelected _,
+                case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.DataChanged _, Output.DropKeys _, Output.Reelected _,
                         Output.EpochConfirmed _, Output.Restarted _, Output.Refuses _, Output.Answer _, Output.Log _ -> {}
             }
         }

@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.DataChange;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeId;
@@ -361,7 +362,11 @@ final class SimulatedNode implements Station {
             case Output.Reelected(long epoch) -> replication.beginHistory(epoch);
             case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(view, epoch);
             case Output.Refuses(NodeId other, boolean on) -> refusals.put(other, on);
-            case Output.ServeBehind _ -> replication.serve();
+            case Output.DataChanged(DataChange change) -> {
+                if (change == DataChange.ACCEPTED || change == DataChange.ACCEPTED_ALONE) {
+                    replication.serve();
+                }
+            }
             case Output.Answer answer -> {
                 Consumer<Output.Answer> asker = questions.remove(answer.number());
                 if (asker == null) {

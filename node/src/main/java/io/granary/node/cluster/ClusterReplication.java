@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.DataChange;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.client.WriteLease;
@@ -269,23 +270,17 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void restartedAlone() {
-        replication.dataset().restartedAlone();
-    }
-
-    @Override
-    public boolean startedBehind() {
+    public void inspectFiles() {
         Loading.FileFacts file = files.get();
         if (file.obsolete()) {
             obsolete.loaded();
         }
         toLoad = file;
-        boolean doubted = !file.whole() || condition.writeQuorum();
-        if (doubted) {
-            replication.dataset().startedBehind();
-        }
-        replicas.refuseSyncs(doubted ? Refused.ALL : Refused.MEMBERS);
-        return !file.whole();
+    }
+
+    @Override
+    public boolean hasWholeFiles() {
+        return toLoad.whole();
     }
 
     /** The node's file was loaded. From now on {@code replication} itself knows the offset. */
@@ -294,23 +289,29 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void newcomer(boolean on, boolean onDisk) {
-        replication.dataset().newcomer(on);
-        replication.newcomerOnDisk(onDisk);
+    public void dataChanged(DataChange change) {
+        switch (change) {
+            case RESTARTED_ALONE -> replication.dataset().restartedAlone();
+            case DOUBTED -> {
+                replication.dataset().startedBehind();
+                replicas.refuseSyncs(Refused.ALL);
+            }
+            case PRESUMED -> replicas.refuseSyncs(Refused.MEMBERS);
+            case ACCEPTED, ACCEPTED_ALONE -> acceptFiles(change == DataChange.ACCEPTED_ALONE);
+            case STARTED -> roles.execute(() -> replicas.refuseSyncs(Refused.NONE));
+            case NEWCOMER, ARRIVED, SETTLED -> {
+                replication.dataset().newcomer(change == DataChange.NEWCOMER);
+                replication.newcomerOnDisk(change != DataChange.SETTLED);
+            }
+        }
     }
 
-    @Override
-    public void serveBehind(boolean alone) {
+    private void acceptFiles(boolean alone) {
         obsolete.confirmed();
         roles.execute(() -> {
             replication.dataset().serveBehind(alone);
             replicas.refuseSyncs(Refused.NONE);
         });
-    }
-
-    @Override
-    public void admitReplicas() {
-        roles.execute(() -> replicas.refuseSyncs(Refused.NONE));
     }
 
     @Override

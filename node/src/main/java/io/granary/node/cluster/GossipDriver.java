@@ -2,6 +2,7 @@ package io.granary.node.cluster;
 
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.DataChange;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Hindrances;
 import io.granary.gossip.Input;
@@ -86,8 +87,6 @@ public final class GossipDriver {
     private final LeaseDemand leaseDemand;
     private @Nullable Future<?> ticking;
     private @Nullable Future<?> awaiting;
-    /** Whether no replica may sync, because the machine doubts the data with which this node has started. */
-    private boolean refusesReplicas;
     private long lastQuestion;
     private long nodeTimeoutMs;
     /** The state of replication that the machine knows. */
@@ -152,18 +151,13 @@ public final class GossipDriver {
         boolean started = false;
         try {
             store.lock();
-            Gossip loaded = store.load(initialSettings, random);
-            machine = loaded;
+            machine = store.load(initialSettings, random);
             bus.bind(addresses, busPort);
             run(() -> {
                 handle(new Input.Started());
-                if (loaded.isRestored() && view().nodes().size() == 1) {
-                    replication.restartedAlone();
-                }
-                boolean behind = replication.startedBehind();
+                replication.inspectFiles();
                 handle(new Input.Replicated(replication.status()));
-                refusesReplicas = true;
-                handle(behind ? new Input.StartedBehind() : new Input.StartedWhole());
+                handle(replication.hasWholeFiles() ? new Input.StartedWhole() : new Input.StartedBehind());
                 // not before: what a peer says is for a machine that knows itself
                 bus.letIn();
                 scheduleTick(TICK_MS);
@@ -433,13 +427,8 @@ public final class GossipDriver {
             if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
                 hindrances = machine.hindrances();
             }
-            replication.newcomer(machine.isNewcomer(), machine.isNewcomerOnDisk());
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
-        }
-        if (refusesReplicas && machine != null && !machine.doubtsData()) {
-            refusesReplicas = false;
-            replication.admitReplicas();
         }
         if (rare && machine != null) {
             tickWithin(machine.tickMs());
@@ -508,7 +497,7 @@ public final class GossipDriver {
             case Output.ResumeWrites _ -> replication.resumeWrites();
             case Output.AwaitOffset(long offset) -> awaitOffset(offset);
             case Output.Lease(long untilMs) -> lease(untilMs);
-            case Output.ServeBehind _ -> replication.serveBehind(machine != null && machine.isAlone());
+            case Output.DataChanged(DataChange change) -> replication.dataChanged(change);
             case Output.Answer answer -> Objects.requireNonNull(questions.remove(answer.number())).complete(answer);
             case Output.Log(Output.Level level, String text) -> write(level, text);
         }

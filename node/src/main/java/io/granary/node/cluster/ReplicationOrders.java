@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.DataChange;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
@@ -18,19 +19,19 @@ interface ReplicationOrders {
     void promote(long epoch, Runnable done);
 
     /** This primary has been elected anew, against a replica that may have begun a history of its own. */
-    default void reelected(long epoch) {}
+    void reelected(long epoch);
 
     /** A majority has stored this config epoch of this primary, so that the write quorum may go on without silent replicas. */
-    default void epochConfirmed(long epoch) {}
+    void epochConfirmed(long epoch);
 
     /** The host of a node has begun or ceased to refuse connections. */
-    default void refuses(NodeId node, boolean on) {}
+    void refuses(NodeId node, boolean on);
 
     /** Called after a promotion, when clients see this node as a primary. */
-    default void promoted() {}
+    void promoted();
 
     /** Called when clients see that slots of this node have another owner. */
-    default void replaced() {}
+    void replaced();
 
     /**
      * Makes this node a replica of that primary, after earlier orders and before later ones. {@code port} is the primary's port for
@@ -53,35 +54,24 @@ interface ReplicationOrders {
     void leaseLost();
 
     /** Whether clients have written since the last call, or wait for the lease. */
-    default boolean takeLeaseUse() {
-        return true;
-    }
+    boolean takeLeaseUse();
 
     /** Sets the listener for clients that have begun to wait for a lease that rests. */
-    default void onLeaseNeeded(Runnable told) {}
+    void onLeaseNeeded(Runnable told);
 
     /** Notes whether the lease ends because no client writes. */
-    default void leaseRests(boolean on) {}
+    void leaseRests(boolean on);
 
     /** Sets how long a client waits for the lease at most. Called now and then. */
     void patience(long ms);
 
-    /** This node has restarted without knowing another one, so it asks none whether its data are the latest. */
-    default void restartedAlone() {}
+    /** Finds out what the files of this node contain, before they are loaded. Called once. */
+    void inspectFiles();
 
-    /** Whether this node started without a part of its data. Called once. */
-    default boolean startedBehind() {
-        return false;
-    }
+    /** Whether the inspected files are those of an orderly shutdown. */
+    boolean hasWholeFiles();
 
-    /** Lets a primary serve the data with which it has started, and its replicas too: no other node has more. */
-    default void serveBehind(boolean alone) {}
-
-    /** Sets whether the data of this node may be those of another shard, and whether its nodes file still says so. */
-    default void newcomer(boolean on, boolean onDisk) {}
-
-    /** Lets replicas copy the data of this node: it waits for no node that has more. */
-    default void admitReplicas() {}
+    void dataChanged(DataChange change);
 
     /** Lets no new write to these slots begin, except writes of earlier orders. A view that shows these slots follows. */
     void freeze(SlotSet slots);

@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.DataChange;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
@@ -46,4 +47,41 @@ class LoneReplication implements ReplicationOrders {
 
     @Override
     public void thaw(SlotSet slots) {}
+
+    @Override
+    public void reelected(long epoch) {}
+
+    @Override
+    public void epochConfirmed(long epoch) {}
+
+    @Override
+    public void refuses(NodeId node, boolean on) {}
+
+    @Override
+    public void promoted() {}
+
+    @Override
+    public void replaced() {}
+
+    @Override
+    public void onLeaseNeeded(Runnable told) {}
+
+    @Override
+    public void leaseRests(boolean on) {}
+
+    @Override
+    public void inspectFiles() {}
+
+    @Override
+    public void dataChanged(DataChange change) {}
+
+    @Override
+    public boolean hasWholeFiles() {
+        return true;
+    }
+
+    @Override
+    public boolean takeLeaseUse() {
+        return true;
+    }
 }
