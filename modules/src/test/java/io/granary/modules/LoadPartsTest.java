@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A JSON document that arrives as a list of parts. The leaves of its tree end within characters of all lengths. */
@@ -65,6 +66,7 @@ class LoadPartsTest {
     }
 
     @Test
+    @Tag("system")
     void aDocumentWithoutItsEndIsRemovedHereAndInTheLog() {
         server.record();
         assertThat(load(Arrays.copyOf(value, value.length - 1)).text()).contains("incomplete");
@@ -73,6 +75,7 @@ class LoadPartsTest {
     }
 
     @Test
+    @Tag("system")
     void aWrongByteInAStringIsFoundOnBothSidesOfTheEndOfALeaf() {
         for (int at = FIRST_LEAF_BYTES - 20; at < FIRST_LEAF_BYTES + 20; at++) {
             byte[] damaged = value.clone();

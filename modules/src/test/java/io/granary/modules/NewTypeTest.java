@@ -28,10 +28,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Adds a type of values as CONTRIBUTING.md describes it. The constant in {@link ValueType} exists only in a copy of this enum. */
+@Tag("system")
 class NewTypeTest {
 
     private static final Path SOURCE = Path.of("../slots/src/main/java/io/granary/slots/keyspace/ValueType.java");

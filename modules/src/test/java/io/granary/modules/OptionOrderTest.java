@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clients send the options of a command in any order. */
 @Tag("seeded")
+@Tag("system")
 class OptionOrderTest {
 
     private static final int TRIES = Tier.size(5, 15);

@@ -16,6 +16,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +62,7 @@ class SketchesTest {
 
     /** The expected replies are those of Redis 8.8 with RedisBloom. */
     @Test
+    @Tag("system")
     void manyItemsGiveTheAnswersOfRedis() {
         List.of("CF.RESERVE cf 6000 EXPANSION 2", "CMS.INITBYDIM cms 3000 3", "TOPK.RESERVE topk 600 900 3 1",
                 "TDIGEST.CREATE td COMPRESSION 200").forEach(primary::prepare);
@@ -132,6 +134,7 @@ class SketchesTest {
 
     /** Equal means make the sides of a quicksort as unequal as they can be. */
     @Test
+    @Tag("system")
     void theStackIsDeepEnoughForManyEqualObservations() {
         primary.prepare("TDIGEST.CREATE k COMPRESSION 10000");
         primary.prepare("TDIGEST.ADD k" + " 1".repeat(16_000));
@@ -146,6 +149,7 @@ class SketchesTest {
         "CMS.INITBYDIM k 3000 3                            | CMS.INCRBY k      | %d 1   | 10",
         "TOPK.RESERVE k 20 2000 3 0.9                      | TOPK.INCRBY k     | %d 7   | 10",
         "TDIGEST.CREATE k COMPRESSION 250                  | TDIGEST.ADD k     | %d     | 900"})
+    @Tag("system")
     void aReplicaGetsWhatWasPossibleBeforeMemoryRanOut(String creation, String command, String item, int before) {
         primary.prepare(creation);
         primary.prepare(command + words(0, before, item::formatted));

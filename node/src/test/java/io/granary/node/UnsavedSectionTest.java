@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ class UnsavedSectionTest {
     }
 
     @Test
+    @Tag("system")
     void changesCountUntilTheyAreTakenBack() {
         try (TestNode node = TestNode.start("--timeout", "500"); Connection client = node.connect()) {
             assertUnsaved(client, "", 0);

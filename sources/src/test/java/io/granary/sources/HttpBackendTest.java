@@ -77,6 +77,7 @@ final class HttpBackendTest {
     }
 
     @Test
+    @Tag("system")
     void moreChangesThanTheServiceTakesAtOnceWaitForTheirTurn(@TempDir Path folder) throws Exception {
         try (Http2Server server = new Http2Server(5, folder); Backend backend = open(server, "60")) {
             // before the first answer, each request opens a connection of its own

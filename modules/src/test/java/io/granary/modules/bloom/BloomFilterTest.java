@@ -85,6 +85,7 @@ class BloomFilterTest {
         "0.25 3 EXPANSION 32768 | 50 | 28e633069265d89292301695da80fd2a",
         "1e-300 1000 | 1000 | 45e25cfdfac1e00817324a5e240bbafc"
     })
+    @Tag("system")
     void theSameItemsSetTheSameBitsAsInRedis(String options, int items, String digest) throws NoSuchAlgorithmException {
         assertThat(server.ask("BF.RESERVE k " + options).text()).isEqualTo("OK");
         addNumbered(items);
@@ -113,6 +114,7 @@ class BloomFilterTest {
     @ParameterizedTest
     @CsvSource({"0.01, 5000, 20000, 0.01", "0.1, 20000, 20000, 0.1", "0.001, 100, 40000, 0.002"})
     @Tag("seeded")
+    @Tag("system")
     void noItemIsEverMissingAndFewOthersAreFound(double error, int capacity, int items, double most) {
         for (long seed : Seeds.of(1, 10)) {
             Random random = new Random(seed);

@@ -55,6 +55,7 @@ class ShortNumbersTest {
     }
 
     @Test
+    @Tag("system")
     void aNumberOfAVectorTakesFourBytes() {
         List<Float> vector = IntStream.range(0, DIMENSION).mapToObj(_ -> component()).toList();
         assertThat(bytes(array(vector.stream().map(number -> plain(Float.toString(number))).toList())))
@@ -70,6 +71,7 @@ class ShortNumbersTest {
     }
 
     @Test
+    @Tag("system")
     void eachNumberKeepsItsText() {
         List<Function<Random, String>> kinds = List.of(
                 from -> Float.toString((float) from.nextGaussian()),

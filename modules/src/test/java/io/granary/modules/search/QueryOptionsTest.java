@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Options of indexes and queries have the effect that they have in Redis. Replies are written in one line. */
@@ -270,6 +271,7 @@ class QueryOptionsTest {
     }
 
     @Test
+    @Tag("system")
     void aHybridSearchNamesThePartsThatItsTimeoutHasEnded() {
         given("FT.CREATE i SCHEMA t TEXT v VECTOR FLAT" + VECTOR);
         IntStream.range(0, 17_000).forEach(i -> server.prepare("HSET " + i + " t pan v aaaa"));
@@ -340,6 +342,7 @@ class QueryOptionsTest {
     }
 
     @Test
+    @Tag("system")
     void deepQueriesAndRepeatedParametersStayWithinLimits() {
         given("FT.CREATE i SCHEMA t TEXT PHONETIC dm:en g TAG", "HSET a t 'red pan'");
         finds("'" + "(pot|red ".repeat(250) + "pan" + ")".repeat(250) + "=>{$phonetic:false}' SLOP 3 SCORER DISMAX", "a");

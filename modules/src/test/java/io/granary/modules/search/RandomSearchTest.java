@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Changes keys at random, in every way that commands have. Each search finds exactly the keys that a look at all of them finds. */
 @Tag("seeded")
+@Tag("system")
 class RandomSearchTest {
 
     private static final int STEPS = 300;

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Searches texts at random with all operators. Each search finds exactly the texts that a look at all of them finds. */
 @Tag("seeded")
+@Tag("system")
 class RandomTextsTest {
 
     private static final int STEPS = 200;

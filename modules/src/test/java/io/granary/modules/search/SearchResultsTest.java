@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rows of FT.SEARCH and FT.AGGREGATE if only some documents have a value. */
@@ -54,6 +55,7 @@ class SearchResultsTest {
 
     /** Its words become known in steps, before the document is added. */
     @Test
+    @Tag("system")
     void aLongTextIsFoundInAllIndexesAfterEachChange() {
         server.ask("FT.CREATE a PREFIX 1 k SCHEMA t TEXT");
         server.ask("FT.CREATE b PREFIX 1 k SCHEMA t TEXT n NUMERIC");

@@ -18,10 +18,12 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A vector set that arrives with its links, part by part, as from a file or with a slot. */
+@Tag("system")
 class LoadedVectorSetTest {
 
     private static final long SEED = 6;

@@ -72,6 +72,7 @@ class RepeatedLinksTest {
     @ParameterizedTest
     @CsvSource({"1, Q8", "2, NOQUANT", "3, BIN", "4, Q8"})
     @Tag("seeded")
+    @Tag("system")
     void aReplicaHasTheSameLinks(int row, String quantization) {
         long seed = Seeds.ofRow(row);
         Random random = new Random(seed);

@@ -16,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Memory runs out while a snapshot needs the old state of a vector set. Every change then either happens completely or not at all. */
+@Tag("system")
 class VectorMemoryTest {
 
     private static final int ELEMENTS = 200;

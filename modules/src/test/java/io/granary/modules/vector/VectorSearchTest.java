@@ -37,6 +37,7 @@ class VectorSearchTest {
 
     /** Such a filter takes much longer than the distance of an element. The search then looks at fewer elements. */
     @Test
+    @Tag("system")
     void aLongFilterEndsTheSearchEarly() {
         for (int i = 0; i < 1500; i++) {
             server.ask("VADD v VALUES 2 1 " + i + " " + i + " EF 10 SETATTR {\"n\":" + i + "}");

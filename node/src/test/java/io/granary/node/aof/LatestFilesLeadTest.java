@@ -11,11 +11,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 
 /**
  * A primary acknowledges a write while its replica is down, and loses its power just after a rewrite. So the first line of its new
  * incremental file is not on disk, and only the base file tells how much data it has. The replica must not replace it.
  */
+@Tag("system")
 class LatestFilesLeadTest {
 
     /** Belongs to the first shard. */

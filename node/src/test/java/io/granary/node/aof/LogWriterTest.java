@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -154,6 +155,7 @@ class LogWriterTest {
     }
 
     @Test
+    @Tag("system")
     void clientsDoNotGetFurtherAheadOfASlowDisk() throws IOException {
         disk.mayStart.drainPermits();
         start("everysec");

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -44,6 +45,7 @@ class PowerLossTest {
     }
 
     @Simulated
+    @Tag("system")
     void anAcknowledgedWriteSurvivesARewriteWithAppendfsyncAlways() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync always");
         crashes.promise(write());
@@ -58,6 +60,7 @@ class PowerLossTest {
 
     /** The old file has a write without an fsync when the new file begins. */
     @Simulated
+    @Tag("system")
     void aWriteThatWaitaofConfirmsSurvivesARewrite() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync everysec");
         writeToDisk();
@@ -72,6 +75,7 @@ class PowerLossTest {
 
     /** The new process reads a write that only the operating system has. */
     @Simulated
+    @Tag("system")
     void aWriteOfAKilledProcessSurvivesWithTheLaterOnes() throws IOException, StartFailure {
         start(APPEND_ONLY + " --appendfsync no");
         write();
@@ -85,6 +89,7 @@ class PowerLossTest {
     }
 
     @Simulated
+    @Tag("system")
     void aFileThatIsTurnedOnHasAllDataWhenWaitaofSaysSo() throws IOException, StartFailure {
         start("--appendonly no");
         write();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ class EndlessReplyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"HRANDFIELD h", "SRANDMEMBER s", "ZRANDMEMBER z"})
+    @Tag("system")
     void theLimitOfTheOutputEndsTheCommand(String command) {
         try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection other = node.connect();
                 Connection client = Connection.raw(node)) {

@@ -16,6 +16,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,6 +59,7 @@ class LoopRemovalsTest {
         "SET k:dead# $ PX 1, noeviction, false", "SET k:{tag}# $ PX 1, noeviction, false", "SET k:{tag}# $ PX 1, allkeys-lru, false",
         "SET k:dead# $ PX 1, noeviction, true", "SET k:{tag}# $ PX 1, allkeys-lru, true",
         "HSETEX k:dead# PX 1 FIELDS 1 f $, noeviction, false", "SADDEX k:{tag}# PX 1 MEMBERS 1 $, allkeys-lru, true"})
+    @Tag("system")
     void expiredDataMakeRoomBeforeAnyKeyIsEvictedOrAnyWriteRefused(String request, String policy, boolean inGroup) throws Exception {
         configure("hash-max-listpack-value", "1000", "set-max-listpack-value", "1000", "maxmemory-policy", policy);
         if (inGroup) {
@@ -100,6 +102,7 @@ class LoopRemovalsTest {
 
     @ParameterizedTest
     @CsvSource({"EX 1000, volatile-lru", "PX 1, noeviction"})
+    @Tag("system")
     void writesWaitFarAboveTheLimitWhileABusySlotHasAllKeysToRemove(String expiry, String policy) throws Exception {
         addAndLetExpire("SET {a}# $ " + expiry);
         long limit = loop.keyspace.usedMemory() + 100_000;

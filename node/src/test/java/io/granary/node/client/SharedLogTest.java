@@ -52,6 +52,7 @@ class SharedLogTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Tag("seeded")
+    @Tag("system")
     void theLogHasTheChangesOfEachKeyInTheirOrder(boolean clustered) throws Exception {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);

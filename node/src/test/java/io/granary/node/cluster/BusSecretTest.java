@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ class BusSecretTest {
     }
 
     @Simulated
+    @Tag("system")
     void onlyANodeWithTheSecretJoins() {
         for (String wrong : List.of("", SECOND, SECOND + " none")) {
             try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--cluster-bus-secret", FIRST, "--cluster-node-timeout", "60000");
@@ -71,6 +73,7 @@ class BusSecretTest {
     }
 
     @Simulated
+    @Tag("system")
     void aRunningClusterTurnsItOnAndChangesItAndTurnsItOffWithoutAFailover() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "1000")) {
             for (String step : List.of(FIRST + " none", FIRST, SECOND + " " + FIRST, SECOND, SECOND + " none", "")) {
@@ -86,6 +89,7 @@ class BusSecretTest {
     }
 
     @Simulated
+    @Tag("system")
     void aFailedProofIsNoEndOfAProcessButAnEndIsStillFoundAtOnce() {
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.startWithReplicas(3, 1, "--cluster-bus-secret", FIRST, "--cluster-node-timeout", "60000")) {

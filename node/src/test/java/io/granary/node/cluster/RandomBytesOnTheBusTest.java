@@ -47,6 +47,7 @@ class RandomBytesOnTheBusTest {
     private record Footprint(long heap, long direct, long descriptors) {}
 
     @Test
+    @Tag("system")
     void aNodeSurvivesTwoSecondsOfThem() throws IOException {
         survive(2);
     }

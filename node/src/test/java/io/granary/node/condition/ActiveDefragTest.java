@@ -10,6 +10,7 @@ import io.granary.slots.kit.Connection;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory of a node follows its data, and INFO names what the node keeps beside them. */
@@ -91,6 +92,7 @@ class ActiveDefragTest {
     }
 
     @Test
+    @Tag("system")
     void flushedKeysHaveANameAndTakeNoMoreThanMaxmemory() {
         try (TestNode node = TestNode.start("--maxmemory", "16mb"); Connection client = node.connect()) {
             for (int i = 0; i < 3; i++) {

@@ -14,11 +14,13 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Memory groups with limits for the whole cluster, while slots move and primaries change. */
 @Timeout(300)
+@Tag("system")
 class ClusterMemoryGroupsTest {
 
     private static final long LIMIT = 3L << 20;

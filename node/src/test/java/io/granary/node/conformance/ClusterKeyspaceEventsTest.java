@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code cluster-keyspace-events}: one subscription gets the events of all nodes. */
+@Tag("system")
 class ClusterKeyspaceEventsTest {
 
     private static final String[] EVENTS = {"--cluster-keyspace-events", "yes", "--notify-keyspace-events", "KEA"};
@@ -86,7 +87,6 @@ class ClusterKeyspaceEventsTest {
     }
 
     @Test
-    @Tag("system")
     void aNodeOfRedisIsNotDisturbed() {
         try (LiveServer redis = LiveServer.Kind.REDIS.start("--cluster-enabled", "yes");
                 LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(EVENTS);

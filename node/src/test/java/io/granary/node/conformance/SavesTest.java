@@ -410,6 +410,7 @@ class SavesTest {
     /** Each flush requests a save. A save waits for all locks when it begins, and a flush holds one of them. */
     @Test
     @Timeout(20)
+    @Tag("system")
     void flushesAndTheSavesThatTheyAskForDoNotWaitForEachOther() {
         try (LiveServer server = start(LiveServer.Kind.GRANARY, "--save", "3600 1"); Connection client = server.connect();
                 Connection other = server.connect()) {

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * order. The node ends if a command uses a key that routing and rights have not seen.
  */
 @Tag("seeded")
+@Tag("system")
 class KeywordsAsNamesTest {
 
     private static final int REQUESTS = 20;

@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ClusterPlanTest {
@@ -44,6 +45,7 @@ class ClusterPlanTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPausedNodeIsSilentAndItsReplicaTakesOver() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "1000")) {
             EmbeddedNode primary = cluster.node(0);
@@ -68,6 +70,7 @@ class ClusterPlanTest {
 
     /** A new node answers LOADING until it has the shared settings of its cluster, such as the promise. */
     @Simulated
+    @Tag("system")
     void eachNodeServesClientsAfterTheStart() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-promise", "on",
                 "--repl-diskless-sync-delay", "0")) {

@@ -15,6 +15,7 @@ import io.granary.node.system.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.RedisClusterClient;
@@ -68,6 +69,7 @@ final class EmbeddedClusterTest {
     }
 
     @Simulated
+    @Tag("system")
     void aNodeThatDiesFailsAndIsTakenBack() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
             EmbeddedNode third = cluster.node(2);

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** A slot import whose source is too early, or gives it up at any moment. */
 final class LostSourceTest {
@@ -186,6 +187,7 @@ final class LostSourceTest {
 
     /** At any moment, also while the slots change their owner. */
     @Simulated
+    @Tag("system")
     void onlyMigrationsThatEndAsCancelledAreCounted() throws InterruptedException {
         for (int i = 0; i < 40; i++) {
             Connection asked = i % 2 == 0 ? target : source;

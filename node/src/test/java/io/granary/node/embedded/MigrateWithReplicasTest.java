@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 
+@Tag("system")
 class MigrateWithReplicasTest {
 
     /** Otherwise the key would come back with the election of the replica. */

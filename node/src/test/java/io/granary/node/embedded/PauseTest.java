@@ -2,6 +2,7 @@ package io.granary.node.embedded;
 
 import io.granary.node.kit.JedisClients;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import redis.clients.jedis.Jedis;
@@ -10,6 +11,7 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** A node can be paused at any time, whatever its clients ask for. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 class PauseTest {
 
     private static final int CLIENTS = 3;

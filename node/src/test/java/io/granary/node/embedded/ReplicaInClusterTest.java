@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
@@ -70,6 +71,7 @@ final class ReplicaInClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aReplicaOfNoOneIsAnEmptyPrimaryThatCanFollowAgain() {
         assertThat(replica.sendCommand(Protocol.Command.CLUSTER, "REPLICATE", "NO", "ONE")).isEqualTo("OK".getBytes());
         assertThat(replica.dbSize()).isZero();
@@ -98,6 +100,7 @@ final class ReplicaInClusterTest {
      * of the new node.
      */
     @Simulated
+    @Tag("system")
     void aBlankNodeAtTheAddressOfThePrimaryDoesNotReplaceTheData() throws IOException {
         // without a majority, the replica is not elected
         for (int i : new int[] {4, 5, 1, 2}) {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 
 /** SHUTDOWN SAFE keeps a primary with slots up, and SHUTDOWN FAILOVER lets a replica take over under a writing client. */
 final class SafeShutdownTest {
@@ -25,6 +26,7 @@ final class SafeShutdownTest {
     private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 
     @Simulated
+    @Tag("system")
     void aPrimaryIsNeededUntilAReplicaHasTakenOver() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             EmbeddedNode primary = cluster.node(0);
@@ -54,6 +56,7 @@ final class SafeShutdownTest {
     }
 
     @Simulated
+    @Tag("system")
     void theZoneWithTheFewestPrimariesGetsTheNextOne() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 2)) {
             EmbeddedNode primary = cluster.node(0);
@@ -74,6 +77,7 @@ final class SafeShutdownTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaThatIsTooSmallForTheDataComesLast() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2, "--cluster-preferred-zone", "near");
                 Connection primary = Connection.to(cluster.node(0).port());
@@ -112,6 +116,7 @@ final class SafeShutdownTest {
 
     /** A pause for the shutdown may follow the one for the failover at once. */
     @Simulated
+    @Tag("system")
     void aClientThatIsPausedLearnsOfTheNewPrimary() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1);
                 Connection operator = Connection.to(cluster.node(0).port());

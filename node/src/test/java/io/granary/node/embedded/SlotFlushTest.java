@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -107,6 +108,7 @@ final class SlotFlushTest {
     }
 
     @Simulated
+    @Tag("system")
     void whatIsDeletedDoesNotComeBackWithAMove() throws IOException {
         try (EmbeddedCluster own = EmbeddedCluster.startWithReplicas(2, 1, "--notify-keyspace-events", "Eg")) {
             for (int i = 0; i < 6; i++) {

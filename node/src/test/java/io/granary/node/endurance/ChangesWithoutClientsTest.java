@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -37,6 +38,7 @@ class ChangesWithoutClientsTest {
 
     /** An operator sees the end of an undo, and repeats it no more. */
     @Simulated
+    @Tag("system")
     void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException {
         try (JvmServer node = new JvmServer(folder, List.of("--appendonly", "yes"))) {
             node.start();
@@ -85,6 +87,7 @@ class ChangesWithoutClientsTest {
 
     /** The source deletes the keys of a slot when the target owns it. */
     @Simulated
+    @Tag("system")
     void keysOfASlotThatHasArrivedOutliveALossOfPower() throws IOException {
         Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
         ClusterPlan plan = ClusterPlan.of(2, 0, "--appendonly", "yes")

@@ -10,6 +10,7 @@ import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** The histories of a move key by key that one outage of {@link ProtocolSweepTest} does not reach. The slot moves from P1 to P2. */
 class InterruptedKeyMoveTest {
@@ -60,6 +61,7 @@ class InterruptedKeyMoveTest {
 
     /** After a DEL at the source, clients would be redirected to the copy. */
     @Simulated
+    @Tag("system")
     void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMoved() throws IOException {
         start();
         assertThat(p1.accepts("SET", KEY, "first") && move.opens() && p1.accepts("SET", KEY, "value")).isTrue();
@@ -95,6 +97,7 @@ class InterruptedKeyMoveTest {
 
     /** Otherwise the tool would go on at the successor, where the slot is closed, and the target's claim would delete new keys there. */
     @Simulated
+    @Tag("system")
     void aReplacedSourceDoesNotConfirmThatTheSlotIsOpen() throws IOException {
         start();
         cluster.cutOff(p1, true);
@@ -125,6 +128,7 @@ class InterruptedKeyMoveTest {
 
     /** Its replica may take over without the slot, which the source has then given up. */
     @Simulated
+    @Tag("system")
     void aTargetThatWaitsForItsReplicaClaimsNothing() throws IOException {
         start();
         DurableNode r2 = cluster.newReplica("R2", p2);
@@ -141,6 +145,7 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
         DurableNode r2 = cluster.newReplica("R2", p2);
@@ -160,6 +165,7 @@ class InterruptedKeyMoveTest {
 
     /** redis-cli --cluster fix gives the slot away before its keys. A source that followed the new owner would lose them. */
     @Simulated
+    @Tag("system")
     void aSourceKeepsTheKeysOfItsLastSlotIfTheTargetClaimsTooEarly() throws IOException {
         start();
         DurableNode source = cluster.newMember("N");
@@ -189,6 +195,7 @@ class InterruptedKeyMoveTest {
 
     /** A repair would take the old keys to the target. */
     @Simulated
+    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorHasLeftTheShard() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(true);
         finishAtSuccessor();
@@ -197,6 +204,7 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItHearsItsSuccessorOnlyAfterASecondStart() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(true);
         DurableCluster.fail(List.of(finishAtSuccessor()), false);
@@ -211,6 +219,7 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorWasRemoved() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(true);
         DurableNode successor = finishAtSuccessor();
@@ -221,11 +230,13 @@ class InterruptedKeyMoveTest {
     }
 
     @Simulated
+    @Tag("system")
     void aSourceThatWasOnlyAbsentKeepsItsKeysIfTheTargetClaimsTooEarly() throws IOException {
         assertThatAnEarlyClaimLeavesTheKeysOf(interruptMoveOfLastSlot(false));
     }
 
     @Simulated
+    @Tag("system")
     void aSourceKeepsItsKeysIfItsReplicaHasLeftWithoutAnElection() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(false);
         assertThat(cluster.follows(cluster.nodes().getLast(), cluster.p3)).isTrue();

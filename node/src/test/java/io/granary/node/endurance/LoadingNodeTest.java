@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import org.junit.jupiter.api.Tag;
 
+@Tag("system")
 class LoadingNodeTest {
 
     private static final int KEYS = 40;

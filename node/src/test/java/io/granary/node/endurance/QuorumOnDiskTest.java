@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** With {@code appendfsync always}, the write quorum counts what a replica has on disk. Slot 3300 has the tag {b}. */
 class QuorumOnDiskTest {
@@ -116,6 +117,7 @@ class QuorumOnDiskTest {
 
     /** The files of the new replica still have the data of its former shard, at a higher offset than the primary's. */
     @Simulated
+    @Tag("system")
     void aReplicaFromAnotherShardIsNotElectedWithItsOldFiles() {
         EmbeddedNode added = node(16000, 1);
         assertThat(PlayCluster.ask(node(16000, 0).port(), "SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");

@@ -6,6 +6,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** The data that a full sync replaces. A snapshot must not keep them in memory, because a cache would evict its new keys to make room. */
 class ReplacedDataTest {
@@ -14,11 +15,13 @@ class ReplacedDataTest {
     private static final int MS_TO_FREE = 1000;
 
     @Simulated
+    @Tag("system")
     void aFullSyncEndsARewrite() {
         syncDuring("BGREWRITEAOF", "AOF rewrite finished");
     }
 
     @Simulated
+    @Tag("system")
     void aFullSyncEndsASave() {
         syncDuring("BGSAVE", "Background saving terminated with success");
     }

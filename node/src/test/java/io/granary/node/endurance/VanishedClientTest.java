@@ -15,11 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Workers wait at the standalone server, and the node that passes them on loses its power. No end of their connections reaches the owner,
  * which must not give them the next jobs.
  */
+@Tag("system")
 class VanishedClientTest {
 
     private static final int NODE_TIMEOUT_MS = 5000;

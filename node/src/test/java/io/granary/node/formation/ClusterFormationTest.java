@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -128,6 +129,7 @@ class ClusterFormationTest {
     }
 
     @Simulated
+    @Tag("system")
     void eachMachineGetsOnePrimaryAndTheReplicaOfAnother() throws Exception {
         String[] machines = {"a", "a", "b", "b", "c", "c"};
         for (int i = 0; i < NODES; i++) {

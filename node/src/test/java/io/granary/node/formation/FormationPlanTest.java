@@ -52,6 +52,7 @@ class FormationPlanTest {
 
     /** Two nodes run in each of three zones, in any order. */
     @Test
+    @Tag("system")
     void eachPrimaryHasItsReplicaInAnotherZone() {
         List<String> zones = new ArrayList<>(List.of("a", "a", "b", "b", "c", "c"));
         for (long seed = 0; seed < 100; seed++) {
@@ -72,6 +73,7 @@ class FormationPlanTest {
 
     /** Two nodes run on each of three machines of one zone, in any order. At first, the replicas often miss the answer of a seed. */
     @Test
+    @Tag("system")
     void eachPrimaryHasItsReplicaOnAnotherMachine() {
         List<String> machines = new ArrayList<>(List.of("a", "a", "b", "b", "c", "c"));
         for (long seed = 0; seed < 30; seed++) {
@@ -191,6 +193,7 @@ class FormationPlanTest {
     /** Nodes stop and start at any moment, and keep their volumes. They see the other seeds late, or not at all. */
     @Test
     @Tag("seeded")
+    @Tag("system")
     void whateverTheOrderOneClusterIsFormed() {
         for (long seed : Seeds.of(30, 1000)) {
             FormationWorld trial = trial(seed, 0);

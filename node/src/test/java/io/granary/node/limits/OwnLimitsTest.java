@@ -6,6 +6,7 @@ import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Limits that redis-server does not have. */
@@ -26,6 +27,7 @@ final class OwnLimitsTest {
 
     /** The heap is smaller than the longest key. */
     @Test
+    @Tag("system")
     void aVeryLongKeyHasNoEvents() {
         operator.configure("notify-keyspace-events", "E$");
         try (Connection subscriber = Connection.raw(server)) {

@@ -32,6 +32,7 @@ class RandomBytesTest {
         "PX", "NX", "GT", "key", "key2", ""};
 
     @Test
+    @Tag("system")
     void aNodeSurvivesTwoSecondsOfThem() {
         survive(2);
     }

@@ -11,6 +11,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** A member announces the port of a server outside of its cluster. So the other members dial a stranger, as if it had got the address. */
 class TakenAddressTest {
@@ -79,6 +80,7 @@ class TakenAddressTest {
     }
 
     @Simulated
+    @Tag("system")
     void noKeyOfAFollowedServerReachesAnotherCluster() {
         try (EmbeddedCluster ours = EmbeddedCluster.start(2); EmbeddedCluster theirs = EmbeddedCluster.start(1);
                 EmbeddedCluster followed = EmbeddedCluster.unformed(1, "--cluster-enabled", "no", "--repl-diskless-sync-delay", "0")) {

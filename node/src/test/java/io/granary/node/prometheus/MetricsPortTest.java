@@ -23,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -196,6 +197,7 @@ class MetricsPortTest {
 
     /** A pause stops the event loops and the bus, but not the thread of this port. */
     @Test
+    @Tag("system")
     void thePageWaitsForNoOtherThread() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Connection client = Connection.to(cluster.node(0).port())) {
             int port = Scrape.open(client);

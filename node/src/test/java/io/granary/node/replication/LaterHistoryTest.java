@@ -13,11 +13,13 @@ import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import org.junit.jupiter.api.Tag;
 
 /**
  * A primary is cut off, and runs a long write that it never acknowledges. Its successor acknowledges a short one, and crashes. The old
  * primary has the higher offset, but must not replace the successor.
  */
+@Tag("system")
 class LaterHistoryTest {
 
     /** Belongs to the first shard. */

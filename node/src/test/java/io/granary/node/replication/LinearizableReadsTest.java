@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -86,6 +87,7 @@ class LinearizableReadsTest {
     }
 
     @Simulated
+    @Tag("system")
     void noReplyShowsAWriteThatTheReplicaLacks() {
         assertThat(ask(primary, "FT.CREATE", "index", "SCHEMA", "colour", "TAG")).isEqualTo("OK");
         await().until(() -> ask(other, "FT.SEARCH", "index", "*", "LIMIT", "0", "0").equals("[0]"));

@@ -7,6 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.LiveServer.Kind;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +79,7 @@ class WritableReplicaTest {
      * request still succeeds.
      */
     @Test
+    @Tag("system")
     void aKeyMayHaveALongName() {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = writable(Kind.GRANARY, primary)) {
             String name = "x".repeat(17 << 20);

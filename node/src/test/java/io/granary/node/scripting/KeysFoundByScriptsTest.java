@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ class KeysFoundByScriptsTest {
     @ValueSource(strings = {"#redis.call('KEYS', '*') == 1", "redis.call('RANDOMKEY') == KEYS[1]", "#redis.call('SCAN', 0)[2] <= 1",
         "redis.call('DB' .. 'SIZE') == 1", "redis.call('EXISTS', KEYS[1]) == 1 and redis.call('FLUSHALL').ok == 'OK'",
         "redis.call('EXISTS', ARGV[1]) == 0"})
+    @Tag("system")
     void scriptsAreAtomicAndDoNotFailBecauseOfEachOther(String isAlone) {
         String script = "redis.call('SET', KEYS[1], 1) for i = 1, 20000 do end local alone = " + isAlone
                 + " redis.call('DEL', KEYS[1]) return alone";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.lua.LuaString;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ScriptCacheTest {
@@ -20,6 +21,7 @@ final class ScriptCacheTest {
     }
 
     @Test
+    @Tag("system")
     void loadedScriptsStayHoweverManyThereAre() {
         for (int i = 0; i < SCRIPTS; i++) {
             cache.load(script(i));

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
@@ -37,6 +38,7 @@ class AclPasswordsTest {
     }
 
     @Test
+    @Tag("system")
     void nodesWithoutACommonKeyReportItBeforeAnyChange() {
         withNodes(HASHED, HASHED + " --masterauth two", (first, second) -> {
             await().atMost(TIMEOUT).until(() -> isApart(first) && isApart(second));

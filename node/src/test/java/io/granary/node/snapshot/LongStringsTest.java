@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A snapshot reads a long string where it is stored. */
@@ -63,6 +64,7 @@ class LongStringsTest {
     }
 
     @Test
+    @Tag("system")
     void longAndShortStringsKeepTheirDatabasesAndExpiries() throws IOException {
         for (int i = 0; i < 6; i++) {
             data.put(i % 3, "long" + i, noise(MB + MB * i / 2), i % 2 == 0 ? EXPIRY_MS : Data.NO_EXPIRY);
@@ -72,6 +74,7 @@ class LongStringsTest {
     }
 
     @Test
+    @Tag("system")
     void aWriterCopiesOnlyThePagesThatItChanges() throws IOException {
         data.put(0, KEY, noise(20 * MB + 1), EXPIRY_MS);
         snapshot(store -> overwrite(store, 19 * MB - 1, 10_000));
@@ -91,6 +94,7 @@ class LongStringsTest {
     }
 
     @Test
+    @Tag("system")
     void aStringIsNotCompressedIfTheResultWouldTakeMuchMemory() throws IOException {
         data.put(0, KEY, "0123456789".repeat(MB / 8) + noise(9 * MB), Data.NO_EXPIRY);
         assertThat(snapshot(_ -> { })).isGreaterThan(10 * MB);

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ class ShadowLoadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void theNewDataTakesThePlaceOfTheOld(boolean clustered) throws IOException {
         try (Data source = new Data(clustered); Data data = new Data(clustered)) {
             for (long seed = 1; seed <= 5; seed++) {

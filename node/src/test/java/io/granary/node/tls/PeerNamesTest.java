@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ class PeerNamesTest {
     }
 
     @Test
+    @Tag("system")
     void nodesNeedTheNameInBothDirectionsAndClientsDoNot(@TempDir Path folder) throws TlsFailure {
         TestCertificates certificates = TestCertificates.in(folder);
         TlsContext fitting = expecting("other node", certificates);

@@ -153,6 +153,7 @@ class IncrementTest {
     }
 
     @Test
+    @Tag("system")
     void aLongPartOfTheLogBecomesSeveralBatches() throws IOException {
         String set = set(1_000_000);
         List<ByteBuffer> log = Collections.nCopies(40, bytes(set));
@@ -172,6 +173,7 @@ class IncrementTest {
 
     /** The disk becomes full in the middle. The batches before are complete, so only the rest is written again. */
     @Test
+    @Tag("system")
     void aRepeatedCallWritesOnlyTheRest() throws IOException {
         String set = set(1_000_000);
         List<ByteBuffer> log = Collections.nCopies(40, bytes(set));

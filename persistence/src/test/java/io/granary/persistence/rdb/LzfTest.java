@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.foreign.MemorySegment;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LzfTest {
@@ -36,6 +37,7 @@ final class LzfTest {
     }
 
     @Test
+    @Tag("system")
     void whatWasPackedUnpacks() {
         Lzf lzf = new Lzf();
         for (long seed = 0; seed < 400; seed++) {
@@ -63,6 +65,7 @@ final class LzfTest {
     }
 
     @Test
+    @Tag("system")
     void aBlockKeepsToItsRoom() {
         for (long seed = 0; seed < 10; seed++) {
             byte[] bytes = Bytes.repeating(new SplittableRandom(seed), 300, 3);

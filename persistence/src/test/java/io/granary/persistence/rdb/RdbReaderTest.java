@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -272,6 +273,7 @@ final class RdbReaderTest {
     }
 
     @Test
+    @Tag("system")
     void everyDamageIsSeenAndNoneIsOurFault() {
         for (int i = 0; i < OF_REDIS.length; i++) {
             byte[] cut = Arrays.copyOf(OF_REDIS, i);

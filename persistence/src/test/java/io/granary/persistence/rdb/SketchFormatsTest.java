@@ -10,6 +10,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -99,6 +100,7 @@ class SketchFormatsTest {
 
     /** No length is trusted, and a value that was accepted can be written and read again. */
     @Test
+    @Tag("system")
     void aPayloadWithAWrongByteIsRefusedOrIsAValidValue() throws RdbException {
         for (String payload : ALL) {
             int refused = 0;

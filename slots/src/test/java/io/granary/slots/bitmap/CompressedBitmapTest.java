@@ -41,6 +41,7 @@ final class CompressedBitmapTest {
     /** Random requests, sent to a server that stores strings and to one that stores compressed bitmaps. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void theAnswersAreThoseOfAString(long seed) {
         Random random = new Random(seed);
         try (InProcess strings = server(false); InProcess bitmaps = server(true)) {

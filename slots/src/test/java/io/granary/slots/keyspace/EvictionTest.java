@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -187,6 +188,7 @@ class EvictionTest {
     /** The popularity of the keys follows Zipf's law. A tag puts every second key into one slot. */
     @ParameterizedTest
     @CsvSource({"false, 1, ''", "true, 1, ''", "true, 16, ''", "true, 16, {tag}"})
+    @Tag("system")
     void theHitRateIsWithinOnePointOfExactLru(boolean clustered, int threads, String tag) {
         int capacity = 5_000;
         int requests = 150_000;

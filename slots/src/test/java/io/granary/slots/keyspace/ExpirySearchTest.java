@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ class ExpirySearchTest {
         "false, '', '', 30000, 100, false", "true, '', '', 30000, 100, false", "true, '', {tag}, 30000, 100, false",
         "true, {tag}, '', 30000, 100, false", "false, '', '', 40, 100000, true", "true, '', '', 40, 100000, true",
         "true, '', {tag}, 40, 100000, true", "true, '', '', 2, 2000000, true"})
+    @Tag("system")
     void littleMemoryIsLeftToExpiredKeys(boolean clustered, String livingTag, String deadTag, int dead, int bytes, boolean thorough) {
         try (Fixture fixture = new Fixture(clustered)) {
             fill(fixture, livingTag + "living", LIVING, 100, NOW_MS);

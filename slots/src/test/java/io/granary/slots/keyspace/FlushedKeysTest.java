@@ -210,6 +210,7 @@ class FlushedKeysTest {
     }
 
     @Test
+    @Tag("system")
     void aProgramThatFlushesAgainAndAgainFillsNoHeap() {
         try (Fixture fixture = new Fixture(false)) {
             FlushedKeys flushed = fixture.keyspace.flushed();

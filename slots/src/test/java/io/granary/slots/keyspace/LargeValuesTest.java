@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Keys with large sets and strings as they are changed, renamed, overwritten, removed, expired, evicted and flushed, in random
  * order between the steps of snapshots. A value here is a set of members; a string is the set of itself.
  */
+@Tag("system")
 class LargeValuesTest {
 
     private static final int DATABASES = 2;

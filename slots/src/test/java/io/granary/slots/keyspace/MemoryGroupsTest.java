@@ -119,6 +119,7 @@ class MemoryGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("seeded")
+    @Tag("system")
     void theSumsStayExactWhateverHappensToKeysAndGroups(boolean clustered) {
         long seed = Seeds.first();
         Random random = new Random(seed);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +18,7 @@ class ScanTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1, 10", "false, 2, 100", "true, 3, 10", "false, 4, 1", "true, 5, 1000"})
+    @Tag("system")
     void keysThatStayAreSeenOnceWhileTheTableGrowsAndShrinks(boolean clustered, long seed, int count) {
         Random random = new Random(seed);
         try (Fixture fixture = new Fixture(clustered)) {

@@ -37,6 +37,7 @@ class SlotStoreTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("seeded")
+    @Tag("system")
     void itBehavesAsAMap(long seed) {
         Random random = new Random(seed);
         Map<String, Expected> model = new HashMap<>();

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** All ways in which records change, in random order, between the steps of snapshots. */
+@Tag("system")
 class SnapshotModelTest {
 
     private static final int DATABASES = 3;

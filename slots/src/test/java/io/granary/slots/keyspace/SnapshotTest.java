@@ -152,6 +152,7 @@ class SnapshotTest {
 
     /** At every point of moves to larger and smaller tables, as no write comes in between that would drive them on. */
     @Test
+    @Tag("system")
     void nothingIsLeftOutWhileATableMoves() {
         growAndShrink(12_000);
     }

@@ -8,6 +8,7 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +51,7 @@ class DoubleParserTest {
 
     /** Rounding is hardest in the middle between two doubles, and at powers of two, where their distance changes. */
     @Test
+    @Tag("system")
     void decimalsBesideTheMiddleBetweenTwoDoublesAreRoundedToTheNearerOne() {
         long seed = 4;
         Random random = new Random(seed);

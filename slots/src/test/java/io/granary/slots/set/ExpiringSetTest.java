@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Commands on sets whose members expire, in random order, compared with maps of members to their expiries. */
+@Tag("system")
 class ExpiringSetTest {
 
     private static final long START_MS = 1_700_000_000_000L;

@@ -146,6 +146,7 @@ class ExpiringSortedSetTest {
     @ParameterizedTest
     @CsvSource({"1, 40, REMOVED", "2, 40, HIDDEN", "3, 1500, REMOVED", "4, 1500, HIDDEN"})
     @Tag("seeded")
+    @Tag("system")
     void eachMemberIsThereUntilItExpires(int row, int differentNames, ExpiredKeys reads) {
         long seed = Seeds.ofRow(row);
         random = new Random(seed);

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random operations on consumer groups, done to them and to plain Java collections. */
+@Tag("system")
 class ConsumerGroupsTest {
 
     private static final int OPERATIONS = 30_000;

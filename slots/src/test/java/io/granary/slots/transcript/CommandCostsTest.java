@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -143,6 +144,7 @@ class CommandCostsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 100, 1900})
+    @Tag("system")
     void aRemovedConsumerTakesOnlyItsOwnPendingEntries(int count) {
         server.ask("XGROUP CREATE s g 0 MKSTREAM");
         IntStream.range(0, 2000).forEach(i -> server.ask("XADD s " + i + "-1 f v"));

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Snapshots show streams and their groups as they were at the cut, whatever random commands change meanwhile. */
 @Tag("seeded")
+@Tag("system")
 class StreamSnapshotTest {
 
     private static final int REQUESTS = 300;

@@ -109,6 +109,7 @@ class ExpiredElementsTest {
 
     /** Whichever part of the copied tree a field is in. */
     @Test
+    @Tag("system")
     void allFieldsOfACopyExpire() {
         try (InProcess server = new InProcess(false, nowMs)) {
             ExpiredElements fields = fieldsOf(server);
@@ -201,6 +202,7 @@ class ExpiredElementsTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("seeded")
+    @Tag("system")
     void everyFieldGoesInTime(long seed) {
         Random random = new Random(seed);
         long[] expiryMs = new long[5_000];

@@ -10,9 +10,11 @@ import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How a backup notices that keys move one by one while its snapshots begin. */
+@Tag("system")
 class CommonMomentTest {
 
     private static final int TIMEOUT_MS = 5000;

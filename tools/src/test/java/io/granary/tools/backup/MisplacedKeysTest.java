@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,7 @@ final class MisplacedKeysTest {
     }
 
     @Test
+    @Tag("system")
     void aNameIsFoundAgainAmongManySortedSets() throws IOException {
         StringBuilder keys = new StringBuilder("x:misplaced");
         for (int i = 0; i < 2000; i++) {
@@ -92,6 +94,7 @@ final class MisplacedKeysTest {
     }
 
     @Test
+    @Tag("system")
     void aFileOfAServerWithoutSlotsLosesNoKey() throws IOException {
         appendOnlyFile(rdb("{06S}gone=1 b=real c=real"), requests("MSET a 1 b 2 {06S} real", "DEL c {06S}gone",
                 "MULTI", "MSET x real y 4", "RENAME x {06S}x", "SET y real", "EXEC", "RPUSH a real"));

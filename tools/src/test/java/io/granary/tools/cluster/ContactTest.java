@@ -10,6 +10,7 @@ import io.granary.tools.cluster.Contact.Lock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ class ContactTest {
     @ValueSource(strings = {
         "Connection refused", "loading, 5 %", "LOADING data", "BUSY script", "paused by CLIENT PAUSE", "NOPERM no", "WRONGPASS no",
         "ERR max number of clients reached", "the TLS handshake fails: no", "asks for a password: -a, or GRANARY_PASSWORD"})
+    @Tag("system")
     void theWordsDoNotDecideWhichPrimaryFixGivesUp(String words) throws IOException {
         assertThat(givenUp(Contact.after(new IOException(words), ACCESS))).containsExactly(Reports.id(2));
         for (Contact running : List.of(new Contact.Loading("", words), new Contact.Busy(ProblemCode.SCRIPT_BUSY, words),

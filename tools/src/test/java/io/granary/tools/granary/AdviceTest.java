@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An operator does what the first line of {@code status} says, and the problem is gone. */
 @Timeout(300)
+@Tag("system")
 class AdviceTest extends EmbeddedStories {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -78,7 +79,6 @@ class AdviceTest extends EmbeddedStories {
     }
 
     @Test
-    @Tag("system")
     void aNodeWhoseCertificateIsNotTrustedIsNotDown(@TempDir Path folder) {
         TestCertificates certificates = TestCertificates.in(folder);
         cluster = EmbeddedCluster.start(1,
@@ -91,7 +91,6 @@ class AdviceTest extends EmbeddedStories {
     }
 
     @Simulated
-    @Tag("system")
     void aLostShardIsServedAgainByBothNodesOrByItsReplica() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-replica-no-failover", "yes");
         EmbeddedNode primary = cluster.node(2);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CreateVerbTest extends EmbeddedStories {
@@ -49,6 +50,7 @@ class CreateVerbTest extends EmbeddedStories {
     }
 
     @Simulated
+    @Tag("system")
     void oneOptionGivesAllNodesThePromise() throws IOException {
         assertThat(Run.expecting(2, create(6, "--promise", "--yes")).err()).contains("needs a replica");
 

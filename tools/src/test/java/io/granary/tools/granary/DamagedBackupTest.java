@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,7 @@ class DamagedBackupTest {
     }
 
     @Test
+    @Tag("system")
     void anInterruptedRestorationWithAnEmptyNoteIsNamed() throws IOException {
         Run.expecting(0, "restore", any, folder.toString());
         Files.createFile(folder.resolve("restoring.json"));

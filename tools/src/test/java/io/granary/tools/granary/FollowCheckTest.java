@@ -69,6 +69,7 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void keysOfATypeThatIsLeftOutAreNotCopied() throws IOException {
         try (FakeServer server = FakeServer.withModule()) {
             String old = server.address().toString();

@@ -6,6 +6,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ class InterruptedRestoreTest extends EmbeddedStories {
     private static final int KEYS = 500;
 
     @Test
+    @Tag("system")
     void isContinuedWithoutOverwritingWhatIsThere(@TempDir Path folder) throws IOException {
         cluster = EmbeddedCluster.start(2);
         String any = cluster.node(0).address();

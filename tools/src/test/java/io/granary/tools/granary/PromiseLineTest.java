@@ -7,6 +7,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** The line "Promise" and the exit code of {@code status} say no more than is true. */
 class PromiseLineTest extends EmbeddedStories {
@@ -39,6 +40,7 @@ class PromiseLineTest extends EmbeddedStories {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaWithWeakerPersistenceIsNamed() throws IOException {
         tell(0, "CONFIG", "SET", "appendonly", "yes", "appendfsync", "always");
         awaitLine("in memory only; the persistence of " + cluster.node(1).address() + " is weaker than that of the primary");

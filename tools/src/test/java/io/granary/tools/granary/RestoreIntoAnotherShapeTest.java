@@ -9,6 +9,7 @@ import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,6 +61,7 @@ class RestoreIntoAnotherShapeTest extends EmbeddedStories {
 
     /** The first file is long, so that it is still being read when the second one fails. */
     @Test
+    @Tag("system")
     void theFileThatFailsGivesTheReason() throws IOException {
         cluster = EmbeddedCluster.start(2);
         tell(0, "EVAL", "for i = 1, 50000 do redis.call('SET', '{b}' .. i, 1) end return 1", 1, "{b}");

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Which replica the verbs promote, and what they say before they give data up. */
+@Tag("system")
 class SuccessorTest extends EmbeddedStories {
 
     private String address(int node) {
@@ -47,7 +48,6 @@ class SuccessorTest extends EmbeddedStories {
     }
 
     @Test
-    @Tag("system")
     @Timeout(120)
     void aPersonAtATerminalIsAskedFirst() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(1, 2);

@@ -51,6 +51,7 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
+    @Tag("system")
     void oneShardGetsTwoMore() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab")) {
             assertThat(follow(site).getFirst()).contains("an automatic failover needs three primaries with slots, and the cluster has 1");
@@ -58,6 +59,7 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
+    @Tag("system")
     void theNodesOfOneMachineGetReplicasElsewhere() throws IOException {
         try (Site site = site(Setting.DEFAULT, "aa aa aa")) {
             JsonNode facts = Run.expecting(0, "status", site.servers().getFirst().address(), "--json", "-a", Site.OLD_PASSWORD).json();
@@ -67,6 +69,7 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
+    @Tag("system")
     void aShardOnOneMachineExchangesItsReplica() throws IOException {
         try (Site site = site(Setting.PROMISE, "aa bc cb")) {
             assertThat(follow(site)).singleElement().asString().contains("no replica elsewhere", "--zones");
@@ -74,6 +77,7 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
+    @Tag("system")
     void aPrimaryMakesRoomForOneOfTheMachineWithTheMajority() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab ab bc")) {
             assertThat(follow(site)).hasSize(2).allMatch(line -> line.contains("machine a: it has 2 of the 3 primaries"));
@@ -81,6 +85,7 @@ class SurvivalAdviceTest extends WithOperator {
     }
 
     @Simulated
+    @Tag("system")
     void aZoneWithTheMajorityHandsAPrimaryOver() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab cd ef")) {
             for (int i = 0; i < 6; i++) {

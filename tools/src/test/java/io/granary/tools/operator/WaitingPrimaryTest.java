@@ -8,8 +8,10 @@ import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 
 /** A primary has started from an older folder while its replica is away. {@code status} names both ways out, and each one works. */
+@Tag("system")
 class WaitingPrimaryTest extends WithOperator {
 
     /** Returns the absent replica. */

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ final class ReleasedDataTest {
 
     /** The files name the ports of all nodes, and these are always free in the simulator. */
     @Simulated
+    @Tag("system")
     void aPairOfSitesWithThePromiseOpensItsFolders() throws IOException {
         TrialNode primary = ofPair("primary", 14811);
         TrialNode replica = ofPair("replica", 14812);

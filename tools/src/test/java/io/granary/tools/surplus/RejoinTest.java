@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
 /** Each write that the old site has acknowledged is at the new one or in the surplus, unless {@code rejoin} reports a gap. */
+@Tag("system")
 class RejoinTest extends TwoSites {
 
     private static final String[] DURABLE = {"--appendonly", "yes", "--appendfsync", "always"};
@@ -122,7 +123,6 @@ class RejoinTest extends TwoSites {
         assertThat(us.askStandalone(us.runner(), "GET", "alone")).isEqualTo("arrived and more");
     }
 
-    @Tag("system")
     @Simulated
     void aValueOfEveryTypeComesBack() throws IOException {
         pair(new Shape(1, 0), "--cluster-databases", "2", "--repl-backlog-size", "100mb");
@@ -149,7 +149,6 @@ class RejoinTest extends TwoSites {
         }
     }
 
-    @Tag("system")
     @Simulated
     void aUserAndAFunctionAreOnlyInTheBackupOfTheSite() {
         pair(new Shape(1, 0));
@@ -167,7 +166,6 @@ class RejoinTest extends TwoSites {
         awaitCopy(eu, us);
     }
 
-    @Tag("system")
     @Simulated
     void theAppendOnlyFileKeepsTheSurplusThroughALossOfPower() throws IOException {
         pair(new Shape(2, 0), DURABLE);
@@ -182,7 +180,6 @@ class RejoinTest extends TwoSites {
         assertThat(saved(surplus(), HIGH)).isEqualTo("surplus");
     }
 
-    @Tag("system")
     @Simulated
     void theSurplusSurvivesTwoFailovers() throws IOException {
         pair(new Shape(2, 1));
@@ -196,7 +193,6 @@ class RejoinTest extends TwoSites {
         assertThat(listed()).hasSize(3).containsAll(BOTH_CHANGED).contains("changed\t0\t\"{b}later\"");
     }
 
-    @Tag("system")
     @Simulated
     void aBacklogThatIsTooShortIsAGap() throws IOException {
         pair(new Shape(2, 0), "--repl-backlog-size", "16kb");
@@ -211,7 +207,6 @@ class RejoinTest extends TwoSites {
         assertThat(saved(surplus().resolve("site"), LOW)).isEqualTo("surplus");
     }
 
-    @Tag("system")
     @Simulated
     void slotsThatHaveMovedAndAFlushAreGaps() throws IOException {
         pair(new Shape(2, 0));
@@ -230,7 +225,6 @@ class RejoinTest extends TwoSites {
         assertThat(saved(surplus().resolve("site"), HIGH)).isEqualTo("surplus");
     }
 
-    @Tag("system")
     @Simulated
     void aShardThatIsLostForGoodIsAGap() throws IOException {
         pair(new Shape(3, 0));
@@ -248,7 +242,6 @@ class RejoinTest extends TwoSites {
         awaitCopy(eu, us);
     }
 
-    @Tag("system")
     @Simulated
     void aRestartWithoutFilesIsAGap() throws IOException {
         pair(new Shape(1, 0), "--save", "");
@@ -262,7 +255,6 @@ class RejoinTest extends TwoSites {
         awaitCopy(eu, us);
     }
 
-    @Tag("system")
     @Simulated
     void aRepetitionKeepsTheSurplusThatTheSiteHasLostSince() throws IOException {
         pair(new Shape(2, 0), "--save", "");
@@ -285,7 +277,6 @@ class RejoinTest extends TwoSites {
     }
 
     /** The command runs at the other site, so that the loss of power hits any step. */
-    @Tag("system")
     @Simulated(seeds = 2)
     void aLossOfPowerInterruptsIt() throws IOException, InterruptedException {
         pair(new Shape(2, 0), DURABLE);
@@ -308,7 +299,6 @@ class RejoinTest extends TwoSites {
         assertThat(saved(surplus(), HIGH)).isEqualTo("surplus");
     }
 
-    @Tag("system")
     @Simulated
     void noOtherSurplusOrBackupIsOverwrittenAndNoDamagedOneIsTrusted() throws IOException {
         pair(new Shape(1, 0));

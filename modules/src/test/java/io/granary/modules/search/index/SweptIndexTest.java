@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What an index keeps of former documents is freed while clients write and search. The index still finds what a new one finds. */
 @Tag("seeded")
+@Tag("system")
 class SweptIndexTest {
 
     private static final int STEPS = 4000;

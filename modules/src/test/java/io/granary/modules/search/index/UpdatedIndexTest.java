@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** An index takes a shorter way if only numbers of a key change. After any writes, it still finds what a new index finds. */
 @Tag("seeded")
+@Tag("system")
 class UpdatedIndexTest {
 
     private static final int STEPS = 400;

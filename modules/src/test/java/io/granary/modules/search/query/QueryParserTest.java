@@ -287,6 +287,7 @@ class QueryParserTest {
 
     @Test
     @Tag("seeded")
+    @Tag("system")
     void anyTextIsAQueryOrHasAnError() {
         long seed = Seeds.first();
         Random random = new Random(seed);

@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -180,6 +181,7 @@ class AggregationTest {
     }
 
     @Test
+    @Tag("system")
     void stepsThatCollectRowsHaveALimit() throws IOException {
         for (String steps : List.of("GROUPBY 1 @name", "SORTBY 1 @name MAX 0", "GROUPBY 0 REDUCE TOLIST 1 @name",
                 "GROUPBY 0 REDUCE COUNT_DISTINCT 1 @name", "GROUPBY 0 REDUCE QUANTILE 2 @price 0.5")) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.BitSet;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DocumentSetTest {
@@ -33,6 +34,7 @@ class DocumentSetTest {
     }
 
     @Test
+    @Tag("system")
     void itCombinesSetsAsBitSetsDo() {
         for (int round = 0; round < 200; round++) {
             DocumentSet one = new DocumentSet(random.nextInt(NUMBERS));

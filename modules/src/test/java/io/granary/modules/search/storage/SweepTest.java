@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SweepTest {
@@ -82,6 +83,7 @@ class SweepTest {
     }
 
     @Test
+    @Tag("system")
     void listsLoseTheDocumentsThatAreGone() {
         Postings postings = new Postings(memory);
         List<Long> lists = new ArrayList<>();

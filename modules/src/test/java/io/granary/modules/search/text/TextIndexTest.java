@@ -261,6 +261,7 @@ class TextIndexTest {
 
     /** Each step of the searches comes between steps of a sweep and new documents. */
     @Test
+    @Tag("system")
     void searchesContinueWhileASweepFreesFormerDocuments() {
         for (int i = 0; i < 40_000; i++) {
             add("lakes", "an old bridge over the lake w" + i % 1000);

@@ -25,6 +25,7 @@ class RandomHistoriesTest {
     private static final int OVERLAP = 3;
 
     @Test
+    @Tag("system")
     void theCheckerAgreesWithASearchOfAllOrders() {
         System.out.println("seed " + SEED);
         RandomGenerator random = new SplittableRandom(SEED);

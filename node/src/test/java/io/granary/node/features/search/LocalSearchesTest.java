@@ -101,6 +101,7 @@ class LocalSearchesTest {
 
     /** The thread of the caller may be an event loop, which must not index thousands of keys at once. */
     @Test
+    @Tag("system")
     void aSearchBehindManyChangesRunsOnTheThreadForSearches() {
         try (InProcess server = WithModules.server(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), STANDING)) {
             searches.define(indexes("books"));

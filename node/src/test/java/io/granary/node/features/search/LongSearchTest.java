@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** FT.SEARCH runs in steps if it has to read many keys. */
+@Tag("system")
 class LongSearchTest {
 
     private static final int DOCUMENTS = 3000;
@@ -66,7 +67,6 @@ class LongSearchTest {
     }
 
     @Test
-    @Tag("system")
     void aSearchInStepsMissesNoDocumentThatChangesMeanwhile() throws Exception {
         String vector = "a".repeat(16 * Float.BYTES);
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {

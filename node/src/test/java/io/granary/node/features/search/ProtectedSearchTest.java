@@ -10,6 +10,7 @@ import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Searches over all shards need the rights of the client for the keys of the index, and those of {@code masteruser} on the other nodes. */
@@ -99,6 +100,7 @@ class ProtectedSearchTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaAnswersForADeadPrimaryButDoesNotHaveItsCursors() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000");
                 Connection client = Connection.to(cluster.node(0).port());
@@ -127,6 +129,7 @@ class ProtectedSearchTest {
     }
 
     @Simulated
+    @Tag("system")
     void aReplicaThatHasNotBeenInSyncDoesNotAnswerForADeadPrimary() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-require-full-coverage", "no");
                 Connection client = Connection.to(cluster.node(1).port());

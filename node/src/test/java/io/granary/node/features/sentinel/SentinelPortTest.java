@@ -55,6 +55,7 @@ class SentinelPortTest {
     }
 
     @Simulated
+    @Tag("system")
     void allNodesNameTheOwnerAndAnnounceEachChange() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             Sentinels sentinels = Sentinels.open(cluster);
@@ -96,6 +97,7 @@ class SentinelPortTest {
     }
 
     @Simulated
+    @Tag("system")
     void aSilentOwnerCausesTheEventsOfARealSentinel() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             Sentinels sentinels = Sentinels.open(cluster);
@@ -154,6 +156,7 @@ class SentinelPortTest {
     }
 
     @Simulated
+    @Tag("system")
     void anOperatorOrdersAFailoverAtAnyNode() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             Sentinels sentinels = Sentinels.open(cluster);
@@ -312,6 +315,7 @@ class SentinelPortTest {
     }
 
     @Test
+    @Tag("system")
     void wrongSettingsAndLargeRequestsAreRefused() {
         assertThatThrownBy(() -> EmbeddedCluster.start(1, "--sentinel-port", Integer.toString(NodePorts.next())).close())
                 .hasStackTraceContaining("It needs cluster-enabled and standalone-port");

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -174,6 +175,7 @@ final class LoadingKeysTest {
     }
 
     @Test
+    @Tag("system")
     void anExpiredValueIsServedWhileTheSourceDoesNotWork() {
         service.row("s", "first");
         assertThat(ask("GET", "old:s")).isEqualTo("first");

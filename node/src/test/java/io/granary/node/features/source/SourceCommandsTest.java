@@ -9,10 +9,12 @@ import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator sees of the sources, and does with them. */
+@Tag("system")
 final class SourceCommandsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -255,6 +256,7 @@ class OlderReplicasTest {
      * the document. The move fails, so that the target keeps its replica, and the next move sends a form that the replica knows.
      */
     @Simulated
+    @Tag("system")
     void aMoveFailsIfItAttachesInTheMiddleOfALargeValue() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
                 Connection source = Connection.to(cluster.node(0).port()); Connection target = Connection.to(cluster.node(1).port());

@@ -17,8 +17,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 
 /** Two clusters of different shapes take random steps, with faults at both sites and on the line. */
+@Tag("system")
 class SitesStepsTest extends PairPlay {
 
     private static final List<Shape> SHAPES = List.of(new Shape(1, 0), new Shape(1, 1), new Shape(2, 0), new Shape(2, 1), new Shape(3, 0),

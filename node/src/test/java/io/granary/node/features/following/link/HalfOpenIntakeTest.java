@@ -10,8 +10,10 @@ import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** A followed server that loses its power closes no connection. The cluster has to find that out. */
+@Tag("system")
 final class HalfOpenIntakeTest {
 
     /** Much less than repl-timeout. */

@@ -10,8 +10,10 @@ import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** A slot moves at the followed cluster, so the link of its new owner copies it. */
+@Tag("system")
 final class MovedSlotsTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class ReceivedLogTest {
     }
 
     @Test
+    @Tag("system")
     void filesThatAreNoLongerNeededAreDeleted() throws IOException {
         try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 0, new Signal())) {
             for (int i = 0; i < 4; i++) {
