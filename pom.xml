@@ -94,12 +94,15 @@
     <granary.jvm>-XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</granary.jvm>
     <!-- The phase that adds the SBOM, a runtime and the AOT caches to target/dist, and makes the packages. Profiles turn it on. -->
     <granary.full-build>none</granary.full-build>
-    <!-- javac runs once for each module, usually too short for the second compiler of the JVM. -->
+    <!-- With -Pchecks, or if Maven runs on an older Java, each module gets a new javac. It usually runs too short for the second compiler of the JVM. -->
     <granary.javac.level>1</granary.javac.level>
     <granary.test.heap>1g</granary.test.heap>
-    <granary.test.forks>4</granary.test.forks>
-    <!-- For tests that keep the cores busy. Each further JVM would only compile the same code again. -->
-    <granary.test.busy-forks>3</granary.test.busy-forks>
+    <!-- The JVMs for the tests of a module. Each further JVM compiles the same code again, and warms up its own simulator. -->
+    <granary.test.forks>1</granary.test.forks>
+    <granary.test.node-forks>2</granary.test.node-forks>
+    <granary.test.tools-forks>2</granary.test.tools-forks>
+    <!-- Skips the runs of Surefire that have no test in the tier verify. Each would search for seconds. -->
+    <granary.test.verify-only>true</granary.test.verify-only>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.options>-XX:TieredStopAtLevel=1</granary.test.options>
     <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. The second compiler
@@ -472,7 +475,6 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
-            <!-- Test classes run in several JVMs side by side: most tests wait for sockets and timeouts. -->
             <forkCount>${granary.test.forks}</forkCount>
             <groups>(${granary.tags}) &amp; !optimized</groups>
             <systemPropertyVariables>
@@ -619,6 +621,10 @@
       <id>system</id>
       <properties>
         <granary.full-build>package</granary.full-build>
+        <!-- Many of these tests wait for sockets and timeouts. -->
+        <granary.test.node-forks>4</granary.test.node-forks>
+        <granary.test.tools-forks>3</granary.test.tools-forks>
+        <granary.test.verify-only>false</granary.test.verify-only>
         <granary.tier>system</granary.tier>
         <granary.tags>(system | either) &amp; !soak</granary.tags>
       </properties>
@@ -891,8 +897,9 @@
       <id>soak</id>
       <properties>
         <granary.test.heap>6g</granary.test.heap>
-        <granary.test.forks>1</granary.test.forks>
-        <granary.test.busy-forks>1</granary.test.busy-forks>
+        <granary.test.node-forks>1</granary.test.node-forks>
+        <granary.test.tools-forks>1</granary.test.tools-forks>
+        <granary.test.verify-only>false</granary.test.verify-only>
         <granary.test.options>-XX:+TieredCompilation</granary.test.options>
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>

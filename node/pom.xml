@@ -15,6 +15,7 @@
   <properties>
     <!-- No other module is built beside this one, so the second compiler has a core to itself. -->
     <granary.javac.level>4</granary.javac.level>
+    <granary.test.forks>${granary.test.node-forks}</granary.test.forks>
   </properties>
 
   <dependencies>
@@ -151,6 +152,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <argLine>${granary.jvm} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+              <skip>${granary.test.verify-only}</skip>
               <forkCount>1</forkCount>
               <groups>(${granary.tags}) &amp; optimized</groups>
             </configuration>

@@ -16,7 +16,6 @@
     <!-- Random trials of large collections run for long enough to be optimized. -->
     <granary.test.options>${granary.test.one-jvm}</granary.test.options>
     <granary.test.heap>${granary.test.one-heap}</granary.test.heap>
-    <granary.test.forks>1</granary.test.forks>
   </properties>
 
   <dependencies>

@@ -99,7 +99,7 @@
             <id>default-test</id>
             <phase>integration-test</phase>
             <configuration>
-              <forkCount>${granary.test.busy-forks}</forkCount>
+              <forkCount>${granary.test.tools-forks}</forkCount>
               <groups>(${granary.tags}) &amp; !containers</groups>
               <systemPropertyVariables><granary.dist>${granary.dist}</granary.dist></systemPropertyVariables>
             </configuration>
@@ -113,6 +113,7 @@
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
+              <skip>${granary.test.verify-only}</skip>
               <forkCount>1</forkCount>
               <includes><include>**/docker/*Test.java</include></includes>
               <groups>(${granary.tags}) &amp; containers</groups>
