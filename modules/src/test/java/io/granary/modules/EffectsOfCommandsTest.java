@@ -721,6 +721,18 @@ class EffectsOfCommandsTest {
             """);
     }
 
+    /** Release 0.4.0 may damage a document when it cuts the beginning of an inner array. */
+    @Test
+    void aTrimThatAnOlderReplicaMayGetWrongIsSentAsTheDocument() {
+        node.record();
+        effects("JSON.SET j $ [0,[1,2,3,4,5]]");
+        assertThat(effects("JSON.ARRTRIM j $[1] 1 -1")).startsWith("JSON.ARRTRIM");
+        node.replicaLevel(FeatureLevel.RELEASE_7);
+        assertThat(effects("JSON.ARRTRIM j $[1] 0 2")).startsWith("JSON.ARRTRIM");
+        assertThat(effects("JSON.ARRTRIM j $[1] 1 -1")).isEqualTo("JSON.SET j $ [0,[3,4]]");
+        assertThat(effects("JSON.ARRTRIM j $ 1 1")).startsWith("JSON.ARRTRIM");
+    }
+
     /** A replica with a smaller heap, or of an older release, would refuse the path. */
     @Test
     void aChangeThatVisitsVeryManyValuesIsSentAsTheDocument() {

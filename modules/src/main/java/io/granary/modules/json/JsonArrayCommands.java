@@ -11,6 +11,7 @@ import static io.granary.slots.command.KeyFlag.RW;
 
 import io.granary.modules.json.document.Comparisons;
 import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.Form;
 import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.document.TextWriter.Layout;
 import io.granary.modules.json.path.JsonPath;
@@ -113,11 +114,11 @@ public final class JsonArrayCommands {
         JsonPath path = PathParser.parse(call, 2);
         long start = JsonArguments.integer(call, 3);
         long stop = JsonArguments.integer(call, 4);
-        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at, _) -> keepRange(edit, at, start, stop))
+        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at, _) -> keepRange(call, edit, at, start, stop))
                 .reply(call, EXPECTED);
     }
 
-    private static long keepRange(JsonEdit edit, long at, long start, long stop) {
+    private static long keepRange(SlotCall call, JsonEdit edit, long at, long start, long stop) {
         Document document = edit.document();
         long count = document.count(at);
         long first = start < 0 ? Math.max(0, start + count) : start;
@@ -126,6 +127,11 @@ public final class JsonArrayCommands {
         long kept = empty ? 0 : last - first + 1;
         if (kept == count) {
             return count;
+        }
+        // Releases up to 0.4.0 may damage the document when they cut the beginning of an array within a container with a short header.
+        if (!empty && first > 0 && edit.depth() > 0 && count <= Form.SHORT_MAX
+                && call.recording() && !call.allows(FeatureLevel.RELEASE_8)) {
+            edit.repeatDocument();
         }
         edit.enter(at);
         long tail = empty ? document.first(at) : document.element(at, last + 1);

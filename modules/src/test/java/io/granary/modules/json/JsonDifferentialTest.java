@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.modules.WithModules;
+import io.granary.modules.json.document.FormCheck;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.tier.Seeds;
@@ -26,7 +27,7 @@ class JsonDifferentialTest {
 
     /** @param textMax how long strings may be. With long ones, documents grow beyond the size of a record, and shrink again */
     @ParameterizedTest
-    @ValueSource(ints = {10, 3000})
+    @ValueSource(ints = {10, 100, 3000})
     void everyChangeIsThatOfATree(int textMax) throws Exception {
         int large = 0;
         for (long seed : Seeds.of(3, 100)) {
@@ -34,7 +35,7 @@ class JsonDifferentialTest {
                 large += run(server, seed, textMax);
             }
         }
-        assertThat(large > 0).as("there were large documents").isEqualTo(textMax > 1000);
+        assertThat(large > 0 || textMax < 1000).as("there were large documents").isTrue();
     }
 
     /** Returns after how many changes the document was a large one. */
@@ -53,6 +54,7 @@ class JsonDifferentialTest {
             assertThat(found).as(what).isEqualTo(tree.root());
             SlotStore store = server.keyspace().store(0, 0);
             long record = store.find("k".getBytes(StandardCharsets.UTF_8));
+            assertThat(FormCheck.isValid(JsonValue.document(store, record, store.newTrees()))).as(what).isTrue();
             large += store.isLarge(record) ? 1 : 0;
         }
         return large;
@@ -68,4 +70,5 @@ class JsonDifferentialTest {
             case Frame.Array array -> array.items().stream().map(JsonDifferentialTest::show).toList().toString();
             default -> new String(reply.text().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
         };
-    }}
+    }
+}

@@ -60,7 +60,7 @@ public final class DocumentEditor {
     }
 
     /**
-     * Replaces bytes in the contents of the innermost container.
+     * Replaces bytes in the contents of the innermost container. If they grow, the containers and all their contents may move.
      *
      * @param at where the bytes begin
      * @param from memory outside of the document
@@ -72,7 +72,7 @@ public final class DocumentEditor {
             bytes.replace(at, removed, from, offset, added);
             return;
         }
-        long shifted = at + widen(added - removed, elements);
+        long shifted = added > removed ? at + widen(added - removed) : at;
         for (int i = 0; i < depth; i++) {
             own(around[i]);
         }
@@ -82,13 +82,13 @@ public final class DocumentEditor {
         }
     }
 
-    /** Removes bytes from the contents of the innermost container. */
+    /** Removes bytes from the contents of the innermost container. No header changes its size, so all earlier positions stay valid. */
     public void remove(long at, long removed, long elements) {
         replace(at, removed, scratch, 0, 0, -elements);
     }
 
     /** Gives long headers to the containers that need them. Returns by how many bytes the innermost contents have moved. */
-    private long widen(long more, long elements) {
+    private long widen(long more) {
         long moved = 0;
         for (int i = 0; i < depth; i++) {
             around[i] += moved;
@@ -97,11 +97,9 @@ public final class DocumentEditor {
                 continue;
             }
             long length = document.end(at) - document.first(at);
-            long count = document.count(at);
-            // The containers within this one may get long headers, too.
-            long longest = length + Math.max(0, more) + (long) (depth - 1 - i) * WIDENING_BYTES;
-            if (longest > Form.SHORT_MAX || i == depth - 1 && count + elements > Form.SHORT_MAX) {
-                widen(i, length, count);
+            // The containers within this one may get long headers, too. The count fits if the length does: no element is empty.
+            if (length + more + (long) (depth - 1 - i) * WIDENING_BYTES > Form.SHORT_MAX) {
+                widen(i, length, document.count(at));
                 moved += WIDENING_BYTES;
             }
         }

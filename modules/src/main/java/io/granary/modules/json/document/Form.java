@@ -59,7 +59,7 @@ public final class Form {
     static final int LONG_HEADER_BYTES = 9;
 
     /** The most bytes and elements of an array or object with a short header. */
-    static final int SHORT_MAX = 0xFF;
+    public static final int SHORT_MAX = 0xFF;
 
     /** The most arrays and objects within each other. */
     public static final int DEPTH_MAX = 127;
