@@ -104,6 +104,11 @@ public final class NativeMemory implements AutoCloseable {
         return fixedHeap;
     }
 
+    /** See {@link MemoryOptions#childrenMax}. */
+    public int childrenMax() {
+        return options.childrenMax();
+    }
+
     boolean poison() {
         return options.poison();
     }

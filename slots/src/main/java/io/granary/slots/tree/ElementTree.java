@@ -21,18 +21,19 @@ import java.lang.foreign.MemorySegment;
  * <p>The bytes that a caller passes to a method must not lie in the same value.
  */
 public final class ElementTree extends BlockTree implements Elements {
-    /** The number of children that every inner node has, except those at the end of the tree. */
-    private static final int CHILDREN = TreeKind.ELEMENTS.childrenMax() - 1;
-
     /** The number of elements below a child of a node, by the height of the node above the leaves minus 1. */
-    private static final int[] BELOW = {1, CHILDREN, CHILDREN * CHILDREN, CHILDREN * CHILDREN * CHILDREN,
-        CHILDREN * CHILDREN * CHILDREN * CHILDREN};
+    private final int[] elementsBelow = new int[HEIGHT_MAX];
 
     private final NameOrder names;
 
     public ElementTree(NativeMemory memory) {
         super(memory, TreeKind.ELEMENTS, Integer.MAX_VALUE, 0);
         names = new NameOrder(memory, this);
+        // Each inner node has room for one more child, except those at the end of the tree.
+        long elements = 1;
+        for (int level = 0; level < HEIGHT_MAX && elements <= Integer.MAX_VALUE; level++, elements *= childrenMax - 1) {
+            elementsBelow[level] = (int) elements;
+        }
     }
 
     @Override
@@ -76,7 +77,7 @@ public final class ElementTree extends BlockTree implements Elements {
         int left = number;
         int level = height;
         for (; level > 1; level--) {
-            int elements = BELOW[level - 1];
+            int elements = elementsBelow[level - 1];
             // the last node may have one child more
             int index = Math.min(left / elements, Node.children(m, cell) - 1);
             left -= index * elements;

@@ -8,11 +8,11 @@ import io.granary.slots.memory.Reference;
 
 /** The inner nodes of a tree. This class splits them when leaves are added, and joins them when leaves are removed. */
 abstract class TreeNodes extends TreePath {
-    private final int childrenMax;
+    final int childrenMax;
 
     TreeNodes(NativeMemory memory, TreeKind kind) {
         super(memory, kind);
-        this.childrenMax = kind.childrenMax();
+        this.childrenMax = Math.min(kind.childrenMax(), memory.childrenMax());
     }
 
     // -- more leaves
