@@ -12,6 +12,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.replication.ReplicationState;
+import io.netty.buffer.ByteBufAllocator;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,6 +127,11 @@ public final class EmbeddedNode {
             node.stop();
             node = null;
         }
+    }
+
+    /** The memory of the node's buffers, as long as it runs. */
+    ByteBufAllocator allocator() {
+        return running().allocator();
     }
 
     /** Prepares a shutdown, as SHUTDOWN with these options in lower case does. Returns false if the node stays up. */

@@ -1,5 +1,7 @@
 package io.granary.node.embedded;
 
+import io.netty.buffer.PooledByteBufAllocator;
+
 /** Lets tests of other packages end an embedded node as SIGTERM ends a process. */
 public final class LastSteps {
     private LastSteps() {}
@@ -9,5 +11,12 @@ public final class LastSteps {
         if (!node.concludes("default")) {
             throw new IllegalStateException(node + " refuses to shut down");
         }
+    }
+
+    /** Stops the node. Returns the bytes of the buffers that it has not released. */
+    public static long stopAndCountBuffers(EmbeddedNode node) {
+        PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.allocator();
+        node.stop();
+        return buffers.pinnedDirectMemory();
     }
 }

@@ -115,6 +115,9 @@ final class ClusterStory {
             note(new LoggedElections(conditions).findFault());
             note(new LoggedHistories().findFault());
         }
+        if (problems.isEmpty() && Simulation.isRunning()) {
+            note(checks.findLeakedBuffers());
+        }
     }
 
     private void takeWhileClientsWork(List<Step> steps) {

@@ -321,6 +321,12 @@ final class DurableCluster implements AutoCloseable {
         assertThat(Simulation.lines()).filteredOn(line -> line.text().contains("\tat ")).as("logged faults").isEmpty();
     }
 
+    /** Ends all nodes. */
+    void requireNoLeakedBuffers() {
+        fail(all, false);
+        all.forEach(node -> assertThat(node.leakedBytes()).as("bytes of buffers that %s has not released", node).isZero());
+    }
+
     /** Frees the memory of the nodes. */
     @Override
     public void close() {

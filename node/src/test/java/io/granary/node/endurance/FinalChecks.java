@@ -4,6 +4,7 @@ import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.EmbeddedMachine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -93,6 +94,18 @@ record FinalChecks(PlayCluster cluster) {
     /** In an order that a failover does not change. */
     private List<Content> contentOfPrimaries() {
         return cluster.members().stream().filter(port -> primaryOf(port) == port).map(Content::of).sorted(Content.BY_DIGEST).toList();
+    }
+
+    /** Ends all nodes. Each process of the play has released all its buffers. */
+    String findLeakedBuffers() {
+        for (int port : cluster.ports()) {
+            cluster.end(port, false);
+            long bytes = ((EmbeddedMachine) cluster.machines().at(port)).leakedBytes();
+            if (bytes != 0) {
+                return "node " + port + " has not released " + bytes + " bytes of buffers";
+            }
+        }
+        return null;
     }
 
     /** The first internal fault that a node has logged: a message with a stack trace, or a replica's error in the stream of its primary. */

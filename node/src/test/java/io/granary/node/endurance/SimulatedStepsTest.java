@@ -1,8 +1,11 @@
 package io.granary.node.endurance;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.slots.command.SlotCall;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -10,6 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes keep their promises in every moment. The seed decides the settings, the features, the faults, and how all threads run. */
 class SimulatedStepsTest {
+
+    @Simulated
+    void theChecksOfKeysAndLocksAreOn() {
+        assertThat(SlotCall.class.desiredAssertionStatus()).isTrue();
+    }
 
     @Simulated
     void aNodeKeepsItsPromises(@TempDir Path folder) {

@@ -67,6 +67,7 @@ final class Sweep {
         operator.run(() -> Thread.startVirtualThread(this::takeSteps));
         moments.awaitCase(outages).ifPresent(this::suffer);
         writers.checkWholeCluster();
+        cluster.requireNoLeakedBuffers();
     }
 
     private void takeSteps() {

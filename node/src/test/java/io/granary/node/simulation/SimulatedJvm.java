@@ -88,7 +88,7 @@ final class SimulatedJvm {
 
     private List<String> command() throws IOException {
         List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--patch-module=java.base=" + folder.resolve("java.base"),
+                "-ea:io.granary...", "--patch-module=java.base=" + folder.resolve("java.base"),
                 "--add-exports=java.base/" + Hooks.class.getPackageName() + "=ALL-UNNAMED",
                 "--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",

@@ -4,12 +4,14 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.LastSteps;
 import io.granary.node.simulation.Host;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a node of an {@code EmbeddedCluster}. A test can read the state of such a node without a request. */
 public class EmbeddedMachine extends JvmMachine {
 
     private final EmbeddedNode node;
+    private final AtomicLong leakedBytes = new AtomicLong();
 
     /** @param node runs already, on this host and with this disk */
     protected EmbeddedMachine(EmbeddedNode node, @Nullable Host host, TrialDisk disk) {
@@ -33,7 +35,12 @@ public class EmbeddedMachine extends JvmMachine {
 
     @Override
     final void stopNode() {
-        node.stop();
+        leakedBytes.addAndGet(LastSteps.stopAndCountBuffers(node));
+    }
+
+    /** The bytes of the buffers that the ended processes have not released. A killed node, too, runs the steps that free its memory. */
+    public final long leakedBytes() {
+        return leakedBytes.get();
     }
 
     @Override
