@@ -13,12 +13,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A node without a password and without TLS refuses replicas and cluster nodes from the internet. In this test, 127.0.9.9 stands for
- * an address on the internet.
+ * an address on the internet. Only Linux has this address.
  */
 class PeerProtectionTest {
 
@@ -59,6 +61,7 @@ class PeerProtectionTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void aReplicaFromTheInternetIsToldWhatToDo() throws IOException {
         try (TestNode node = open(); Connection operator = Connection.raw(node)) {
             assertThat(sync("127.0.0.1", node.port())).startsWith("+FULLRESYNC");
@@ -73,6 +76,7 @@ class PeerProtectionTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void aNodeFromTheInternetDoesNotJoinTheCluster() {
         try (TestNode node = open("--cluster-enabled", "yes");
                 TestNode friend = open("--cluster-enabled", "yes", "--bind-source-addr", "127.0.0.1");
@@ -98,6 +102,7 @@ class PeerProtectionTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void whoIsRefusedReadsWhyOnTheBusToo() throws IOException {
         try (TestNode node = open("--cluster-enabled", "yes"); Socket socket = connect(STRANGER, node.port() + BUS_PORT_DISTANCE)) {
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
