@@ -3,7 +3,7 @@ package io.granary.slots.memory;
 /**
  * The options of a memory region.
  *
- * @param hugePages whether to ask the operating system for huge pages, or to forbid them (Linux only)
+ * @param hugePages whether to ask the operating system for huge pages, or to forbid them (only on Linux with pages of 4 KB)
  * @param poison whether to overwrite freed memory, so that tests detect a use after free
  * @param childrenMax the most children of a tree's inner node, if it has the room. With a few, tests get deep trees from little data
  */

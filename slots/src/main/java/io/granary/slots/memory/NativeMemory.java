@@ -22,10 +22,12 @@ public final class NativeMemory implements AutoCloseable {
     /** The largest region. The tables of keys have 38 bits for an allocation. */
     public static final long BYTES_MAX = 2L << 40;
 
+    private static final long SMALL_PAGE = 4 << 10;
     private static final long HUGE_PAGE = 2 << 20;
     private static final long LEAST_BYTES = 16 << 20;
 
     private final SystemMemory system;
+    private final boolean hugePages;
     private final MemoryOptions options;
     private final long mappedAddress;
     private final long mappedBytes;
@@ -37,6 +39,9 @@ public final class NativeMemory implements AutoCloseable {
 
     private NativeMemory(SystemMemory system, long mappedAddress, long mappedBytes, long bytes, MemoryOptions options) {
         this.system = system;
+        // Beside pages of 16 or 64 KB, a huge page has 32 or 512 MB: far more than the allocator gives back at once. A page of 64 KB
+        // also holds several allocations, which splitHugePage would lose.
+        this.hugePages = options.hugePages() && system.pageBytes() == SMALL_PAGE;
         this.options = options;
         this.mappedAddress = mappedAddress;
         this.mappedBytes = mappedBytes;
@@ -47,7 +52,7 @@ public final class NativeMemory implements AutoCloseable {
         this.pages = new PageAllocator(
                 this, table, (int) (tableBytes >>> PageTable.PAGE_LOG), (int) (bytes >>> PageTable.PAGE_LOG) - 1);
         this.fixedHeap = new Heap(this);
-        if (options.hugePages()) {
+        if (hugePages) {
             // The first data comes into small pages: a node without keys would otherwise take 2 MB for a few records.
             long smallBytes = tableBytes + HUGE_PAGE;
             system.useHugePages(base + smallBytes, bytes - smallBytes, true);
@@ -62,7 +67,10 @@ public final class NativeMemory implements AutoCloseable {
      * physical memory leaves room for fragmentation.
      */
     public static NativeMemory reserve(long bytes, MemoryOptions options) {
-        SystemMemory system = new SystemMemory();
+        return reserve(bytes, options, new SystemMemory());
+    }
+
+    static NativeMemory reserve(long bytes, MemoryOptions options, SystemMemory system) {
         long size = Math.clamp(bytes, LEAST_BYTES, BYTES_MAX) & -HUGE_PAGE;
         while (size >= LEAST_BYTES) {
             long mapped = size + HUGE_PAGE;
@@ -123,14 +131,14 @@ public final class NativeMemory implements AutoCloseable {
 
     /** Allows or forbids huge pages in a part of the region, unless the region has none. */
     void useHugePages(long offset, long bytes, boolean huge) {
-        if (options.hugePages()) {
+        if (hugePages) {
             system.useHugePages(segment.address() + offset, Math.min(bytes, size() - offset), huge);
         }
     }
 
     /** Splits the huge page around some pages whose content is no longer needed, unless the region has no huge pages. */
     void splitHugePage(long offset, long bytes) {
-        if (options.hugePages()) {
+        if (hugePages) {
             system.splitHugePage(segment.address() + offset, bytes);
         }
     }

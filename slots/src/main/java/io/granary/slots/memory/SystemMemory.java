@@ -32,6 +32,11 @@ final class SystemMemory {
     private final long pageBytes;
 
     SystemMemory() {
+        this(0);
+    }
+
+    /** @param pageBytesMin lets a test imitate a system with larger pages */
+    SystemMemory(long pageBytesMin) {
         ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
         ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
         // All functions have the same descriptor, including those of ThreadPriority. The JVM generates code for each descriptor
@@ -41,7 +46,7 @@ final class SystemMemory {
         mmap = link("mmap", shape);
         munmap = link("munmap", shape);
         madvise = link("madvise", shape);
-        pageBytes = pageBytes(link("getpagesize", shape));
+        pageBytes = Math.max(pageBytesMin, pageBytes(link("getpagesize", shape)));
     }
 
     private static long pageBytes(MethodHandle getpagesize) {
@@ -111,7 +116,7 @@ final class SystemMemory {
     /**
      * Splits the huge page of which some pages are about to be given back. Their content may be lost. {@link #decommit} alone would only
      * unmap them: Linux would keep the whole huge page, and charge it to the container, until memory runs short. MADV_FREE splits it at
-     * once.
+     * once. The range must consist of whole pages, because Linux rounds its length up.
      */
     void splitHugePage(long address, long bytes) {
         advise(address, bytes, MADV_FREE_LINUX);

@@ -12,6 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -76,7 +77,7 @@ class PageAllocatorTest {
             huge.pages().free(gap);
             assertThat(huge.pages().trim()).isTrue();
             assertThat(huge.trim()).isFalse();
-            assertThat(flags(address).contains("nh")).isEqualTo(systemHasHugePages);
+            assertThat(flags(address)).doesNotContain("hg").matches(flags -> flags.contains("nh") || !systemHasHugePages);
             assertThat(huge.pages().allocate(1, PageTable.RUN, false)).isEqualTo(gap).isGreaterThan(before);
             assertThat(huge.trim()).isTrue();
             assertThat(flags(address).contains("hg")).isEqualTo(systemHasHugePages);
@@ -105,8 +106,24 @@ class PageAllocatorTest {
     void aRegionWithSmallPagesForbidsHugeOnes() throws IOException {
         try (NativeMemory huge = NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT);
                 NativeMemory small = NativeMemory.reserve(1L << 30, MemoryOptions.SMALL_PAGES)) {
-            boolean systemHasHugePages = flags(huge.segment().address() + huge.size() / 2).contains("hg");
+            boolean systemHasHugePages = flags(huge.segment().address() + huge.size() / 2).stream().anyMatch(List.of("hg", "nh")::contains);
             assertThat(flags(small.segment().address() + small.size() / 2).contains("nh")).isEqualTo(systemHasHugePages);
+        }
+    }
+
+    /** The split of a huge page would declare the neighbours of a gap worthless, because they share a page of the system with it. */
+    @Test
+    void aSystemWithPagesOf64KbGetsNoHugePagesAndKeepsTheNeighboursOfAGap() throws IOException {
+        try (NativeMemory large = NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT, new SystemMemory(64 << 10))) {
+            assertThat(flags(large.segment().address() + large.size() / 2)).doesNotContain("hg");
+            int gap = large.pages().allocate(5, PageTable.RUN, false);
+            large.pages().allocate(3, PageTable.RUN, false);
+            MemorySegment both = large.segment().asSlice((long) gap * PageTable.PAGE_BYTES, 8L * PageTable.PAGE_BYTES).fill((byte) 7);
+            large.pages().free(gap);
+            assertThat(large.pages().trim()).isTrue();
+            byte[] expected = new byte[8 * PageTable.PAGE_BYTES];
+            Arrays.fill(expected, 5 * PageTable.PAGE_BYTES, expected.length, (byte) 7);
+            assertThat(both.mismatch(MemorySegment.ofArray(expected))).isEqualTo(-1);
         }
     }
 
