@@ -2,6 +2,7 @@ package io.granary.node.config;
 
 import io.granary.node.config.ValueSyntax.RewriteLine;
 import io.granary.persistence.disk.DiskReason;
+import io.granary.persistence.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -163,8 +164,6 @@ final class ConfigRewrite {
         } finally {
             Files.deleteIfExists(fresh);
         }
-        try (FileChannel folder = FileChannel.open(target.getParent(), StandardOpenOption.READ)) {
-            folder.force(true);
-        }
+        new FileDisk().syncDirectory(Objects.requireNonNull(target.getParent()));
     }
 }

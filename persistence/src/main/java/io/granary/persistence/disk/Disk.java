@@ -7,7 +7,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -110,8 +109,8 @@ public interface Disk {
 
     /** The space for the files of a directory. A disk that keeps no real files has to override this. */
     default Space space(Path directory) throws IOException {
-        FileStore store = Files.getFileStore(directory);
-        return new Space(store.getUsableSpace(), store.getTotalSpace());
+        // Files.getFileStore would need /proc
+        return new Space(directory.toFile().getUsableSpace(), directory.toFile().getTotalSpace());
     }
 
     /**

@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The file systems of this machine. */
 public final class FileDisk implements Disk {
@@ -126,10 +127,28 @@ public final class FileDisk implements Disk {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
+    /** Some file systems cannot sync a directory, and answer EINVAL. As in Redis, this is no failure. */
     @Override
     public void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, READ)) {
             channel.force(true);
+        } catch (IOException failure) {
+            if (!isInvalidArgument(failure.getMessage())) {
+                throw failure;
+            }
+        }
+    }
+
+    /** Java gives only the text of an error, in the language of the process. On Linux, a sync of /dev/null shows this text. */
+    private static boolean isInvalidArgument(@Nullable String text) {
+        if ("Invalid argument".equals(text)) {
+            return true;
+        }
+        try (FileChannel channel = FileChannel.open(Path.of("/dev/null"), READ)) {
+            channel.force(true);
+            return false;
+        } catch (IOException sample) {
+            return text != null && text.equals(sample.getMessage());
         }
     }
 
@@ -140,7 +159,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public void restrict(Path file) throws IOException {
-        if (Files.getFileStore(file).supportsFileAttributeView(PosixFileAttributeView.class)) {
+        if (Files.getFileAttributeView(file, PosixFileAttributeView.class) != null) {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         }
     }

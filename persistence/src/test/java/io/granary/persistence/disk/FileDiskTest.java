@@ -1,6 +1,7 @@
 package io.granary.persistence.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.Closeable;
@@ -11,6 +12,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real file system through the seam. */
@@ -60,5 +63,13 @@ final class FileDiskTest {
         Optional<Closeable> second = disk.tryLock(file);
         assertThat(second).isPresent();
         second.get().close();
+    }
+
+    /** {@code /proc} answers as the shared folders of some virtual machines do. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aFileSystemThatCannotSyncFoldersIsNoFailure() {
+        assertThatCode(() -> disk.syncDirectory(Path.of("/proc"))).doesNotThrowAnyException();
+        assertThatThrownBy(() -> disk.syncDirectory(directory.resolve("none"))).isInstanceOf(NoSuchFileException.class);
     }
 }
