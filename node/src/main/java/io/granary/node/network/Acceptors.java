@@ -10,7 +10,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.LinuxSocket;
-import io.netty.channel.unix.UnixChannelOption;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -66,7 +65,7 @@ final class Acceptors implements AutoCloseable {
             return listenHere(bootstrap, internet, shared);
         }
         if (shared) {
-            bootstrap.option(UnixChannelOption.SO_REUSEPORT, true);
+            bootstrap.option(loops.transport().sharedPort(), true);
         }
         ChannelFuture bound = bootstrap.channel(type).bind(address).awaitUninterruptibly();
         if (!bound.isSuccess()) {

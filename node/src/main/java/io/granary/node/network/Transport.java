@@ -4,6 +4,7 @@ import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.EpollHandler;
 import io.granary.node.system.NioEventLoops;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
@@ -17,11 +18,14 @@ import io.netty.channel.kqueue.KQueueServerDomainSocketChannel;
 import io.netty.channel.kqueue.KQueueServerSocketChannel;
 import io.netty.channel.kqueue.KQueueSocketChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.UnixChannelOption;
 import io.netty.channel.uring.IoUring;
 import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.channel.uring.IoUringSocketChannel;
+import java.net.StandardSocketOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -108,6 +112,11 @@ public enum Transport {
     /** Sets what the connections of clients need with this transport. */
     ServerBootstrap configure(ServerBootstrap clients) {
         return this == IO_URING ? BufferRing.configure(clients) : clients;
+    }
+
+    /** SO_REUSEPORT. Each kind of socket ignores the option of the other kind. */
+    ChannelOption<Boolean> sharedPort() {
+        return this == NIO ? NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT) : UnixChannelOption.SO_REUSEPORT;
     }
 
     Class<? extends ServerChannel> serverChannel() {

@@ -2,6 +2,9 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
@@ -98,6 +101,15 @@ class TransportTest {
         for (byte[] value : values) {
             assertThat(wire.frame().text()).isEqualTo("OK");
             assertThat(Arrays.mismatch(((Frame.Bulk) wire.frame()).bytes(), value)).as("the first wrong byte").isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void nodesWithTheSocketsOfJavaShareTheStandalonePort() {
+        int port = NodePorts.next();
+        try (EmbeddedCluster _ = EmbeddedCluster.start(
+                2, "--io-transport", "nio", "--standalone-port", Integer.toString(port), "--standalone-port-shared", "yes")) {
+            assertThat(OneRequest.ask(port, "SET", "key", "value")).isEqualTo("OK");
         }
     }
 }
