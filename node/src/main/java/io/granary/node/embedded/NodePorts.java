@@ -1,5 +1,7 @@
 package io.granary.node.embedded;
 
+import static io.granary.node.system.LoopbackPorts.isFree;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -109,14 +111,6 @@ public final class NodePorts {
             socket.close();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket _ = listen(port)) {
-            return true;
-        } catch (IOException _) {
-            return false;
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.granary.tools.cluster;
 
+import static io.granary.node.system.LoopbackPorts.isFree;
+
 import io.granary.node.config.ConfigExcerpt;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,14 +89,6 @@ public final class SharedPorts {
         try (Connection connection = Connection.open(node, access)) {
             return StandaloneReport.of(InfoText.parse(connection.text("INFO", "standalone"))).stream()
                     .map(StandaloneReport::port).filter(port -> port > 0).toList();
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return true;
-        } catch (IOException _) {
-            return false;
         }
     }
 
