@@ -262,6 +262,7 @@ public final class LocalCluster {
             }
         }
         for (LocalNode node : nodes) {
+            node.requireStopped();
             node.forgetProcess();
         }
         return running.size();

@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.node.config.ConfigExcerpt;
 import io.granary.node.config.ConfigLine;
 import io.granary.node.config.FileText;
+import io.granary.persistence.disk.FileDisk;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -12,6 +13,7 @@ import java.net.ConnectException;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -72,12 +74,12 @@ public final class LocalNode {
     }
 
     private ProcessRecord record() {
-        return new ProcessRecord(folder.resolve("node.pid"));
+        return new ProcessRecord(folder.resolve("node.pid"), output());
     }
 
     /** The process that was sent SIGINT. */
     private ProcessRecord interrupted() {
-        return new ProcessRecord(folder.resolve("node.interrupted"));
+        return new ProcessRecord(folder.resolve("node.interrupted"), output());
     }
 
     /** The running process of this node: the recorded one, or one that was started by hand. */
@@ -276,6 +278,19 @@ public final class LocalNode {
             channel.position(Math.max(skippedBytes, channel.size() - LOG_BYTES_TO_READ));
             List<String> lines = new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8).lines().toList();
             return lines.stream().skip(Math.max(0, lines.size() - LOG_LINES_TO_SHOW));
+        }
+    }
+
+    /** Requires that no process uses the folder. A node locks its nodes file for as long as it runs. */
+    void requireStopped() throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return;
+        }
+        try (DirectoryStream<Path> locks = Files.newDirectoryStream(folder, "*.lock")) {
+            for (Path lock : locks) {
+                new FileDisk().tryLock(lock).orElseThrow(() -> new IOException("node " + address + " still runs, but its process is"
+                        + " unknown: stop it with `granary call " + address + " SHUTDOWN`, and repeat this command")).close();
+            }
         }
     }
 

@@ -11,6 +11,9 @@ import java.util.Optional;
 /**
  * The file that records the started process: its ID and its start time. The system reuses process IDs. So the start time is
  * compared before a process is taken for the node, and before it gets a signal.
+ *
+ * <p>On Linux, each step of the clock moves the start times of all processes, as in WSL after the sleep of a laptop. So a process with
+ * another start time is also the node if it writes to the node's output file.
  */
 final class ProcessRecord {
 
@@ -18,9 +21,12 @@ final class ProcessRecord {
     private static final Duration TOLERANCE = Duration.ofSeconds(2);
 
     private final Path file;
+    private final Path output;
 
-    ProcessRecord(Path file) {
+    /** @param output the standard output of the process */
+    ProcessRecord(Path file, Path output) {
         this.file = file;
+        this.output = output;
     }
 
     void write(ProcessHandle process) throws IOException {
@@ -40,8 +46,19 @@ final class ProcessRecord {
         }
         Instant began = Instant.parse(words[1]);
         return ProcessHandle.of(Long.parseLong(words[0])).filter(ProcessHandle::isAlive)
-                .filter(process -> process.info().startInstant()
-                        .map(instant -> Duration.between(began, instant).abs().compareTo(TOLERANCE) <= 0).orElse(false));
+                .filter(process -> beganAt(process, began) || writesOutput(process));
+    }
+
+    private static boolean beganAt(ProcessHandle process, Instant began) {
+        return process.info().startInstant().map(instant -> Duration.between(began, instant).abs().compareTo(TOLERANCE) <= 0).orElse(false);
+    }
+
+    private boolean writesOutput(ProcessHandle process) {
+        try {
+            return Files.isSameFile(Path.of("/proc/" + process.pid() + "/fd/1"), output);
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     void delete() throws IOException {

@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +88,27 @@ class LocalClusterTest {
             assertThat(one.start(launcher, Deadline.inSeconds(20)).nodes()).hasSize(1);
         } finally {
             one.stop(Deadline.inSeconds(30));
+        }
+    }
+
+    /** The clock of a virtual machine steps after the sleep of its laptop. A node with a password does not tell its process. */
+    @Test
+    @Tag("system")
+    void aRunningNodeIsNeverTakenForAStoppedOne() throws IOException {
+        cluster = LocalCluster.of(folder.resolve("data"), cluster.firstPort(), 1);
+        cluster.configure(new Access(null, "secret", TIMEOUT_MS), _ -> List.of());
+        LocalNode node = cluster.start(launcher, Deadline.inSeconds(60)).nodes().getFirst();
+        ProcessHandle process = node.process().orElseThrow();
+        try {
+            Path record = node.folder().resolve("node.pid");
+            Files.delete(record);
+            assertThatThrownBy(() -> cluster.stop(Deadline.inSeconds(30))).hasMessageContaining(node.address() + " still runs");
+
+            Files.writeString(record, process.pid() + " " + process.info().startInstant().orElseThrow().minus(Duration.ofHours(1)));
+            assertThat(cluster.stop(Deadline.inSeconds(30))).isOne();
+            assertThat(process.isAlive()).isFalse();
+        } finally {
+            process.destroyForcibly();
         }
     }
 

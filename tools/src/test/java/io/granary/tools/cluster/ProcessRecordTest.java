@@ -18,9 +18,13 @@ class ProcessRecordTest {
     @TempDir
     private Path folder;
 
+    private ProcessRecord record() throws IOException {
+        return new ProcessRecord(folder.resolve("pid"), Files.createFile(folder.resolve("output")));
+    }
+
     @Test
     void aProcessThatRunsIsFoundAgain() throws IOException {
-        ProcessRecord record = new ProcessRecord(folder.resolve("pid"));
+        ProcessRecord record = record();
         record.write(self);
 
         assertThat(record.process()).contains(self);
@@ -31,18 +35,18 @@ class ProcessRecordTest {
         Instant began = self.info().startInstant().orElseThrow().minus(Duration.ofMinutes(1));
         Files.writeString(folder.resolve("pid"), self.pid() + " " + began);
 
-        assertThat(new ProcessRecord(folder.resolve("pid")).process()).isEmpty();
+        assertThat(record().process()).isEmpty();
     }
 
     @Test
     void noFileIsNoProcess() throws IOException {
-        assertThat(new ProcessRecord(folder.resolve("pid")).process()).isEmpty();
+        assertThat(record().process()).isEmpty();
     }
 
     @Test
     void aFileOfAnotherKindIsRefused() throws IOException {
         Files.writeString(folder.resolve("pid"), "something else");
 
-        assertThatThrownBy(() -> new ProcessRecord(folder.resolve("pid")).process()).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> record().process()).isInstanceOf(IOException.class);
     }
 }
