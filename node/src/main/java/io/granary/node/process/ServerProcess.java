@@ -22,6 +22,9 @@ import java.util.OptionalInt;
  * scripts wait for these texts.
  */
 public final class ServerProcess {
+    /** With this variable, a node outlives its terminal as a daemon does, but stays the child of its caller. */
+    public static final String OWN_SESSION = "GRANARY_OWN_SESSION";
+
     private static final int FAILED = 1;
     private static final long IDLE_LOOK_MS = 10_000;
 
@@ -53,6 +56,9 @@ public final class ServerProcess {
         if (damaged.isPresent()) {
             err.println("granary-server: " + damaged.get());
             return FAILED;
+        }
+        if (background() || System.getenv(OWN_SESSION) != null) {
+            Signals.leaveTerminal();
         }
         NettyLog nettyLog = NettyLog.install();
         ServerArguments read = ServerArguments.of(arguments);

@@ -52,7 +52,7 @@ final class Signals implements InvocationHandler {
                 Object number = signal.getConstructor(String.class).newInstance(name);
                 Object before = handle.invoke(null, number, ends ? ours : ignored);
                 if (ends && before == ignored) {
-                    restoreDefault((int) signal.getMethod("getNumber").invoke(number));
+                    call("signal", (int) signal.getMethod("getNumber").invoke(number), SIG_DFL);
                     handle.invoke(null, number, ours);
                 }
             }
@@ -61,17 +61,22 @@ final class Signals implements InvocationHandler {
         }
     }
 
+    /** Begins a session, so that Ctrl-C for the calling script does not reach the node. macOS has no program for this. */
+    static void leaveTerminal() {
+        call("setsid", 0, 0);
+    }
+
     /** The shape is that of all other system calls, because each shape costs the JVM 0.1 s at the start. */
-    private static void restoreDefault(int signal) {
+    private static void call(String function, long first, long second) {
         ValueLayout.OfLong word = ValueLayout.JAVA_LONG;
         ValueLayout.OfInt integer = ValueLayout.JAVA_INT;
         Linker linker = Linker.nativeLinker();
-        MethodHandle call = linker.downcallHandle(linker.defaultLookup().find("signal").orElseThrow(),
+        MethodHandle call = linker.downcallHandle(linker.defaultLookup().find(function).orElseThrow(),
                 FunctionDescriptor.of(word, word, word, word, integer, integer, word));
         try {
-            long _ = (long) call.invokeExact((long) signal, SIG_DFL, 0L, 0, 0, 0L);
+            long _ = (long) call.invokeExact(first, second, 0L, 0, 0, 0L);
         } catch (Throwable failure) {
-            throw new IllegalStateException("signal " + signal + " stays ignored", failure);
+            throw new IllegalStateException(function + " failed", failure);
         }
     }
 

@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.node.config.ConfigExcerpt;
 import io.granary.node.config.ConfigLine;
 import io.granary.node.config.FileText;
+import io.granary.node.process.ServerProcess;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -116,13 +117,13 @@ public final class LocalNode {
         if (isNew()) {
             configure(null, null, List.of());
         }
-        List<String> words = new ArrayList<>(ownSession());
-        words.addAll(List.of(launcher.toString(), configuration().getFileName().toString()));
+        List<String> words = new ArrayList<>(List.of(launcher.toString(), configuration().getFileName().toString()));
         words.addAll(SharedPorts.arguments(sharedPorts, configuration()));
         words.addAll(further);
         ProcessBuilder builder = new ProcessBuilder(words).directory(folder.toFile())
                 .redirectInput(new File("/dev/null")).redirectErrorStream(true).redirectOutput(output().toFile());
         builder.environment().put("GRANARY_NO_BUILD", "1");
+        builder.environment().put(ServerProcess.OWN_SESSION, "1");
         earlierLogBytes = Files.exists(log()) ? Files.size(log()) : 0;
         Process process = builder.start();
         record().write(process.toHandle());
@@ -229,12 +230,6 @@ public final class LocalNode {
             Thread.currentThread().interrupt();
             return false;
         }
-    }
-
-    private static List<String> ownSession() {
-        return Stream.of(System.getenv().getOrDefault("PATH", "/usr/bin:/bin").split(File.pathSeparator))
-                .map(folder -> Path.of(folder, "setsid")).filter(Files::isExecutable).findFirst()
-                .map(setsid -> List.of(setsid.toString())).orElse(List.of("nohup"));
     }
 
     private boolean answers() throws IOException {
