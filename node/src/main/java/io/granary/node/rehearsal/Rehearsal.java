@@ -8,6 +8,7 @@ import io.granary.node.system.Deadline;
 import io.granary.node.tls.NodeTls;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -89,6 +90,7 @@ public final class Rehearsal implements Runnable {
         Deadline.inMs(clock, FORMING_MS_MAX).await(POLL_NANOS, () -> !real.isForming());
         restedNanos = clock.nanos();
         try {
+            new SystemLimits(Path.of("/")).requireRoom();
             check(2);
             new Acts(real, length.rounds(), this::rest).play();
             log.notice("The rehearsal has ended after " + elapsedMs() + " ms");
