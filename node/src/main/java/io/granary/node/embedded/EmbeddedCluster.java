@@ -82,6 +82,9 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /** As the other method, for the nodes of a plan. */
     public static EmbeddedCluster unformed(ClusterPlan plan) {
+        if (System.getProperty("os.name").startsWith("Windows")) {
+            throw new UnsupportedOperationException("On Windows, Granary needs WSL 2: run this program there, with a JDK for Linux");
+        }
         EmbeddedCluster cluster = new EmbeddedCluster(temporaryDirectory());
         try {
             for (int i = 0; i < plan.nodes(); i++) {
