@@ -9,6 +9,8 @@ JAVA25_HOME=$("$root/bin/jdk25") || exit 1
 export JAVA25_HOME JAVA_HOME="$JAVA25_HOME"
 # Java 25 would warn of what the libraries of Maven do.
 export MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+. "$root/bin/launcher.sh"
+drop_collectors
 
 say() { echo "mvnw: $*" >&2; }
 

@@ -96,10 +96,22 @@ choose_locale() {
     language=-Duser.language=en
 }
 
-# choose_java NAME: sets java to the runtime in the distribution, or else to a Java 25 of this machine. Sets aot to the option that
+# drop_collectors: removes the choice of a garbage collector from the variables that each JVM or Maven reads. Granary's programs and its
+# build choose their own, and a JVM refuses to start with two.
+drop_collectors() {
+    for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS MAVEN_OPTS; do
+        eval "options=\${$variable:-}"
+        case $options in *-XX:+Use*GC*) ;; *) continue ;; esac
+        options=$(printf '%s\n' "$options" | sed -E "s/[\"']?-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC[\"']?([[:space:]]+|\$)//g")
+        if [ -n "$options" ]; then export "$variable=$options"; else unset $variable; fi
+    done
+}
+
+# choose_java NAME: sets java to the runtime in the distribution, or else to a Java of this machine. Sets aot to the option that
 # uses the AOT cache NAME, or creates it in the folder GRANARY_AOT_OUTPUT.
 # A cache only works with the JDK that made it, so the release file of this JDK is stored beside the cache.
 choose_java() {
+    drop_collectors
     if [ -x "$dist/runtime/bin/java" ]; then
         java_home=$dist/runtime
     else
