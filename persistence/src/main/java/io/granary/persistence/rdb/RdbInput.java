@@ -4,6 +4,7 @@ import io.granary.resp.Segments;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -315,11 +316,19 @@ final class RdbInput implements AutoCloseable {
         };
     }
 
-    /** Reads a string that contains a listpack, and checks every byte of it. */
+    /** Reads a string that contains a listpack in either dialect, and checks every byte of it. */
     void listpack(NativeBytes into) throws IOException {
         string(into);
-        if (!Listpack.isValid(into.segment(), 0, into.length())) {
-            throw refusal("a listpack is damaged");
+        if (Listpack.isValid(into.segment(), 0, into.length())) {
+            return;
+        }
+        try (NativeBytes padded = new NativeBytes()) {
+            if (!ListpackDialect.PADDED.translate(into.segment(), 0, into.length(), padded)
+                    || !Listpack.isValid(padded.segment(), 0, padded.length())) {
+                throw refusal("a listpack is damaged");
+            }
+            into.clear();
+            padded.drain(into::append);
         }
     }
 

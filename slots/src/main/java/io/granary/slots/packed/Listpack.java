@@ -43,7 +43,7 @@ public final class Listpack {
     private static final int COUNT_OFFSET = 4;
 
     private static final int STRING_6 = 0x80;
-    private static final int STRING_32 = 0xF0;
+    static final int STRING_32 = 0xF0;
     private static final int INTEGER_16 = 0xF1;
     private static final int INTEGER_24 = 0xF2;
     private static final int INTEGER_32 = 0xF3;
@@ -157,7 +157,7 @@ public final class Listpack {
     }
 
     /** The length of an element's encoding and data. */
-    private static long dataBytes(MemorySegment memory, long element) {
+    static long dataBytes(MemorySegment memory, long element) {
         int first = getByte(memory, element) & 0xFF;
         if (first >= 0xE0 && first <= STRING_32) {
             return first == STRING_32
@@ -180,7 +180,8 @@ public final class Listpack {
         };
     }
 
-    private static int lengthBytes(long dataBytes) {
+    /** See {@link ListpackDialect} for the three lengths at the borders. */
+    static int lengthBytes(long dataBytes) {
         if (dataBytes <= 127) {
             return 1;
         }
@@ -446,7 +447,7 @@ public final class Listpack {
     }
 
     /** The offset after an element if the whole element lies before {@code end}; otherwise -1. */
-    private static long checkedNext(MemorySegment memory, long element, long end) {
+    static long checkedNext(MemorySegment memory, long element, long end) {
         int first = getByte(memory, element) & 0xFF;
         int size = SIZES[first];
         if (size != 0) {

@@ -13,8 +13,13 @@ final class NodeCheck {
     private long at;
     private boolean valid = true;
     private long fields;
+    /** The ID of the latest entry, deleted or not. */
     private long ms;
     private long sequence;
+    /** The ID of the latest entry that is not deleted. */
+    private long liveMs;
+    private long liveSequence;
+    private boolean ascending = true;
 
     private NodeCheck(MemorySegment memory, long listpack, StreamId master) {
         this.memory = memory;
@@ -24,23 +29,35 @@ final class NodeCheck {
     }
 
     /**
-     * The last ID of a node, or null if the node is damaged.
+     * Checks a node. Returns null if it is damaged.
      *
      * @param length the length of the listpack
-     * @param before the last ID of the previous node
+     * @param before the last entry of the previous nodes that is not deleted
      */
-    static @Nullable StreamId lastId(MemorySegment memory, long listpack, long length, StreamId master, StreamId before) {
+    static @Nullable NodeCheck of(MemorySegment memory, long listpack, long length, StreamId master, StreamId before) {
         if (!Listpack.isValid(memory, listpack, length) || !master.isAfter(before)) {
             return null;
         }
         NodeCheck check = new NodeCheck(memory, listpack, master);
         check.run(before);
-        return check.valid ? new StreamId(check.ms, check.sequence) : null;
+        return check.valid ? check : null;
+    }
+
+    /** The ID of the last entry that is not deleted, in this node or before it. */
+    StreamId lastEntry() {
+        return new StreamId(liveMs, liveSequence);
+    }
+
+    /** Whether the deleted entries are in order, too. After an XSETID in Redis, or in Granary up to 0.4.0, they may not be. */
+    boolean isAscending() {
+        return ascending;
     }
 
     private void run(StreamId before) {
         ms = before.ms();
         sequence = before.sequence();
+        liveMs = ms;
+        liveSequence = sequence;
         long entries = shortest();
         long deleted = shortest();
         fields = integer();
@@ -63,10 +80,15 @@ final class NodeCheck {
         long entryMs = masterMs + integer();
         long entrySequence = masterSequence + integer();
         valid &= (flags & ~(EntryCursor.DELETED | EntryCursor.NODE_FIELDS)) == 0
-                && StreamId.compare(entryMs, entrySequence, ms, sequence) > 0
+                && StreamId.compare(entryMs, entrySequence, liveMs, liveSequence) > 0
                 && StreamId.compare(entryMs, entrySequence, masterMs, masterSequence) >= 0;
+        ascending &= StreamId.compare(entryMs, entrySequence, ms, sequence) > 0;
         ms = entryMs;
         sequence = entrySequence;
+        if ((flags & EntryCursor.DELETED) == 0) {
+            liveMs = ms;
+            liveSequence = sequence;
+        }
         boolean nodeFields = (flags & EntryCursor.NODE_FIELDS) != 0;
         long own = nodeFields ? fields : integer();
         valid &= own >= 0 && own <= Integer.MAX_VALUE;

@@ -7,6 +7,7 @@ import io.granary.resp.Request;
 import io.granary.resp.Segments;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.IdTree;
 import java.lang.foreign.MemorySegment;
 
@@ -181,6 +182,57 @@ final class NodeWriter {
         setByte(memory, flags, (byte) (getByte(memory, flags) | EntryCursor.DELETED));
     }
 
+    /**
+     * Makes sure that no deleted entry is after an ID. The last entry that is not deleted must not be after it. Searches rely on ascending
+     * IDs, also of deleted entries.
+     */
+    void forgetDeletedAfter(StreamId id) {
+        tree.seekLast();
+        if (tree.hasLeaf() && lastOfNode().isAfter(id)) {
+            forgetDeleted();
+        }
+    }
+
+    /** Removes the deleted entries from the current node. The first entry stays if it has the master ID. */
+    void forgetDeleted() {
+        long countOfFields = Listpack.skip(memory, tree.first(), 2);
+        int fields = (int) Listpack.integer(memory, countOfFields);
+        long firstEntry = Listpack.skip(memory, countOfFields, fields + 2);
+        try (NativeBytes kept = new NativeBytes()) {
+            kept.append(memory, countOfFields, firstEntry - countOfFields);
+            long deleted = 0;
+            for (long at = firstEntry; at < tree.end(); ) {
+                long flags = Listpack.integer(memory, at);
+                boolean nodeFields = (flags & EntryCursor.NODE_FIELDS) != 0;
+                int own = nodeFields ? fields : (int) Listpack.integer(memory, Listpack.skip(memory, at, ENTRY_ELEMENTS));
+                long next = Listpack.skip(memory, at, elements(own, nodeFields) + 1);
+                if ((flags & EntryCursor.DELETED) == 0 || at == firstEntry && hasMasterId(at)) {
+                    kept.append(memory, at, next - at);
+                    deleted += flags & EntryCursor.DELETED;
+                }
+                at = next;
+            }
+            long from = Listpack.next(memory, tree.first());
+            long at = tree.replace(from, tree.end() - from, Listpack.elementBytes(deleted) + kept.length(), 0);
+            Segments.copy(kept.segment(), 0, memory, Listpack.write(deleted, memory, at), kept.length());
+            tree.mark(0);
+        }
+    }
+
+    private boolean hasMasterId(long entry) {
+        return idOf(entry).equals(new StreamId(tree.masterMs(), tree.masterSequence()));
+    }
+
+    private StreamId lastOfNode() {
+        return idOf(EntryCursor.entryBefore(memory, tree.end()));
+    }
+
+    private StreamId idOf(long entry) {
+        long ms = Listpack.next(memory, entry);
+        return new StreamId(tree.masterMs() + Listpack.integer(memory, ms),
+                tree.masterSequence() + Listpack.integer(memory, Listpack.next(memory, ms)));
+    }
+
     /** Removes entries from the beginning of the stream. */
     void trim(StreamTrim trim) {
         long removed = 0;
@@ -207,10 +259,8 @@ final class NodeWriter {
         if (trim.byLength()) {
             return tree.size() - tree.entries() >= trim.length();
         }
-        long at = Listpack.next(memory, EntryCursor.entryBefore(memory, tree.end()));
-        long ms = tree.masterMs() + Listpack.integer(memory, at);
-        long sequence = tree.masterSequence() + Listpack.integer(memory, Listpack.next(memory, at));
-        return trim.isBefore(ms, sequence);
+        StreamId last = lastOfNode();
+        return trim.isBefore(last.ms(), last.sequence());
     }
 
     /** Removes entries of the first node. */

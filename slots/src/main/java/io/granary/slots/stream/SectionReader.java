@@ -31,7 +31,7 @@ final class SectionReader {
     /** The producer to which the next idempotent IDs belong. */
     private byte @Nullable [] producer;
 
-    /** The ID of the last entry so far, deleted or not. */
+    /** The ID of the last entry so far that is not deleted. */
     private StreamId lastEntry;
 
     private SectionReader(StreamValue stream, MemorySegment bytes, long listpack) {
@@ -119,20 +119,22 @@ final class SectionReader {
         StreamId master = id();
         require(!Listpack.isEnd(bytes, at) && !Listpack.isInteger(bytes, at));
         long node = Listpack.stringOffset(bytes, at);
-        StreamId last = NodeCheck.lastId(bytes, node, Listpack.stringLength(bytes, at), master, lastEntry);
-        if (last == null) {
-            throw DAMAGED;
-        }
+        NodeCheck checked = existing(NodeCheck.of(bytes, node, Listpack.stringLength(bytes, at), master, lastEntry));
         at = Listpack.next(bytes, at);
-        lastEntry = last;
+        lastEntry = checked.lastEntry();
         // a snapshot may begin before the section with the last ID arrives
-        stream.lastId(last);
+        stream.lastId(lastEntry);
         long first = Listpack.first(node);
         long entries = Listpack.integer(bytes, first);
         // A node is not stored if all its entries are deleted.
         if (entries > 0) {
+            NodeWriter nodes = new NodeWriter(tree);
+            nodes.forgetDeletedAfter(master.previous());
             long length = Listpack.end(bytes, node) - first;
             Segments.copy(bytes, first, tree.memory(), tree.addLeaf(master.ms(), master.sequence(), length, entries), length);
+            if (!checked.isAscending()) {
+                nodes.forgetDeleted();
+            }
         }
     }
 
@@ -144,6 +146,7 @@ final class SectionReader {
         long added = integer();
         require(integer() >= 0);
         require(length == stream.length() && !lastEntry.isAfter(lastId));
+        new NodeWriter(tree).forgetDeletedAfter(lastId);
         stream.lastId(lastId);
         stream.entriesAdded(added);
         stream.maxDeletedId(maxDeleted);

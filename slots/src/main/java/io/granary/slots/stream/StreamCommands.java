@@ -266,6 +266,7 @@ public final class StreamCommands {
             throw Errors.NO_SUCH_KEY;
         }
         check(stream, id, added);
+        new NodeWriter(stream.tree()).forgetDeletedAfter(id);
         if (!maxDeleted.equals(StreamId.MIN)) {
             stream.maxDeletedId(maxDeleted);
         }
