@@ -37,6 +37,7 @@ import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.standalone.StandaloneSessions;
 import io.granary.node.waiting.BlockedRequests;
 import io.granary.slots.command.CommandTable;
+import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
@@ -379,5 +380,9 @@ public final class Node implements Server {
         if (loops.haveEnded()) {
             storage.close();
         }
+    }
+
+    Keyspace keyspace() {
+        return storage.keyspace();
     }
 }

@@ -3,8 +3,8 @@ package io.granary.node;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.condition.BusyScript;
 import io.granary.node.condition.BusyScripts;
-import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.ClientDelays;
+import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
@@ -16,14 +16,19 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.ProcessMemory;
 import io.granary.node.system.HumanBytes;
 import io.granary.node.system.Machine;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The problems of the node's process: it is halted, paused or busy, has too little memory, or takes no more clients. */
+/** The problems of the process: it is halted, paused or busy, has damaged values or too little memory, or takes no more clients. */
 final class ProcessProblems implements ProblemSource {
 
     private static final long FAULT_SHOWN_MS = TimeUnit.HOURS.toMillis(1);
+    private static final int NAMED_KEYS_MAX = 10;
 
     private final Foundation base;
+    private final Keyspace keyspace;
     private final NodeCondition condition;
     private final BusyScripts scripts;
     private final ClientRegistry registry;
@@ -33,6 +38,7 @@ final class ProcessProblems implements ProblemSource {
 
     ProcessProblems(Foundation base, Clients clients, Storage storage) {
         this.base = base;
+        keyspace = storage.keyspace();
         reachableBytes = Storage.limitMax(storage.memory());
         condition = base.condition();
         scripts = clients.busyScripts();
@@ -55,10 +61,26 @@ final class ProcessProblems implements ProblemSource {
             report.add(Problem.of(ProblemCode.CLIENTS_FULL, Effect.AT_RISK,
                     "refuses new clients, because it has reached maxclients or its limit of open files"));
         }
+        damagedValues(report);
         memory(report);
         script(report);
         if (condition.paused()) {
             pauses(report);
+        }
+    }
+
+    private void damagedValues(ProblemReport report) {
+        List<String> keys = new ArrayList<>();
+        for (int database = 0; database < keyspace.databases(); database++) {
+            for (String name : keyspace.damagedKeys(database)) {
+                keys.add(name + " in " + keyspace.numbers().text(database));
+            }
+        }
+        if (!keys.isEmpty()) {
+            String named = String.join(", ", keys.subList(0, Math.min(keys.size(), NAMED_KEYS_MAX)))
+                    + (keys.size() > NAMED_KEYS_MAX ? " and " + (keys.size() - NAMED_KEYS_MAX) + " more" : "");
+            report.add(Problem.of(ProblemCode.DAMAGED_VALUE, Effect.AT_RISK, "has damaged values, which its snapshots may lack: " + named)
+                    .fact("keys", keys.size()));
         }
     }
 

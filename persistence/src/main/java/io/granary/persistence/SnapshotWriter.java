@@ -78,6 +78,9 @@ public interface SnapshotWriter extends AutoCloseable {
     /** Writes the limit of the collection that was written last. */
     void limit(MemorySegment key, long keyOffset, long keyLength, CollectionLimit limit) throws IOException;
 
+    /** Notes that the snapshot lacks a key because its value is damaged, if the format has room for notes. */
+    default void leftOut(String key) throws IOException {}
+
     /** Sends all data that were written so far to the channel. */
     void flush() throws IOException;
 

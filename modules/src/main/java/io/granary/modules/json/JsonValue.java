@@ -9,6 +9,7 @@ import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
@@ -42,6 +43,7 @@ public final class JsonValue {
 
     static Document document(SlotCall call, long record) {
         requireDocument(call, record);
+        call.requireUndamaged(record);
         return document(call.store(), record, call.trees());
     }
 
@@ -83,7 +85,14 @@ public final class JsonValue {
      */
     static Selection select(SlotCall call, int keyArg, long record, JsonPath path, boolean contents) {
         Document document = document(call, record);
-        Matches found = PathSearch.all(document, path);
+        Matches found;
+        try {
+            found = PathSearch.all(document, path);
+        } catch (RuntimeException fault) {
+            // so far, the command has only read
+            throw call.changes() > 0 || call.settings().streamed() ? fault
+                    : ValueCheck.explained(fault, new JsonKind(), call.store(), record);
+        }
         if (!found.haveShortNumbers(document, contents)) {
             return new Selection(record, found);
         }

@@ -1,7 +1,6 @@
 package io.granary.modules.vector;
 
 import io.granary.modules.vector.graph.VectorGraph;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -41,13 +40,10 @@ final class VectorSetValue {
     }
 
     private static @Nullable VectorGraph open(SlotCall call, long record) {
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.VECTOR_SET)) {
             return null;
         }
         SlotStore store = call.store();
-        if (store.type(record) != ValueType.VECTOR_SET.code) {
-            throw Errors.WRONG_TYPE;
-        }
         if (!store.isLarge(record)) {
             // a slot migration has ended before the first part of the value
             return null;

@@ -11,6 +11,7 @@ import io.granary.node.snapshot.LoadProgress;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ShadowLoad;
+import io.granary.node.snapshot.SkippedValues;
 import io.granary.node.snapshot.StoppableChannel;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
@@ -71,6 +72,10 @@ final class AofLoader implements StreamFollower, LoadProgress {
     private boolean resumable;
     private long errors;
     private boolean inBase;
+    /** Whether the data lack a value or a write of the current file. */
+    private boolean skipped;
+    /** What the operator can do about the write that has ended the load; empty if none has. */
+    private String advice = "";
 
     /**
      * @param replication null if the node still has its replication log, and is writing to the last file
@@ -110,6 +115,10 @@ final class AofLoader implements StreamFollower, LoadProgress {
                 long began = clock.nanos();
                 inBase = part.equals(folder.manifest().base());
                 load(part, isLast(parts, i));
+                if (skipped) {
+                    loading.keepDamaged(folder.file(part));
+                    skipped = false;
+                }
                 current = () -> 0;
                 bytesBefore += size(part);
                 log.notice(String.format(Locale.ROOT, "DB loaded from %s file %s: %.3f seconds",
@@ -173,7 +182,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
                     + ". Make a backup of your AOF file, then use 'granary check-aof --fix'", EXIT);
         } catch (StreamException refusal) {
             throw new StartFailure(refusal.getMessage() + " reading the append only file " + part.name() + " near offset "
-                    + current.getAsLong(), EXIT);
+                    + current.getAsLong() + advice, EXIT);
         } catch (IOException failure) {
             throw new StartFailure("Unrecoverable error reading the append only file " + part.name() + ": "
                     + DiskReason.of(failure), EXIT);
@@ -190,6 +199,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
         try (ShadowLoad load = loading.shadow(true, LoadNotice.WAIT)) {
             current = load::bytesDone;
             LoadedRdb loaded = load.loadFile(source, size(part));
+            skipped = load.hasSkipped();
             load.swapIn(() -> { });
             if (loaded.replication() != null) {
                 historyId = loaded.replication().id();
@@ -335,6 +345,18 @@ final class AofLoader implements StreamFollower, LoadProgress {
         if (errors++ == 0) {
             log.warning("The command '" + command + "' of the append only file was answered with an error: " + error);
         }
+    }
+
+    /** The write has succeeded once. So it has a damaged value as its argument, or has met one then. */
+    @Override
+    public boolean skipsFailed(String write) {
+        skipped = loading.skipsDamaged();
+        if (skipped) {
+            log.warning("Left out a write of the append only file that fails: " + write);
+        } else {
+            advice = ". The write is " + write + ". " + SkippedValues.ADVICE;
+        }
+        return skipped;
     }
 
     @Override

@@ -1,10 +1,11 @@
 package io.granary.node.commands;
 
 import io.granary.modules.DataTypes;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.command.ValueDigest;
+import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.ValueType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -96,7 +97,12 @@ final class DatasetDigest implements ValueDigest {
 
     private void addValue(SlotStore store, long record) {
         mix(ofKey, store.type(record));
-        DataTypes.KINDS.of(ValueType.of(store.type(record))).digest(store, record, this);
+        ValueKind kind = DataTypes.KINDS.of(store, record);
+        try {
+            kind.digest(store, record, this);
+        } catch (RuntimeException fault) {
+            throw ValueCheck.explained(fault, kind, store, record);
+        }
         if (store.expiry(record) != NO_EXPIRY) {
             sha1.update(EXPIRES);
             combine(ofKey);

@@ -25,6 +25,7 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -89,6 +90,9 @@ public final class DumpCommands {
         if (record == SlotStore.NONE) {
             call.reply().nullBulk();
             return;
+        }
+        if (ValueCheck.marksDamage(DataTypes.KINDS.of(call.store(), record), call.store(), record)) {
+            throw ValueCheck.error(call.store(), record);
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment payload = ValuePayload.of(call.store(), record, compression.value(), arena);

@@ -173,6 +173,8 @@ final class LockedExecution {
                     | ReplyTooLongException | StepEndedException refusal) {
                 call.followUps().run(call.caller(), command, request, false, addedIn);
                 throw refusal;
+            } catch (RuntimeException fault) {
+                throw explained(unit, slot, fault);
             } finally {
                 longReplies.end();
             }
@@ -210,6 +212,17 @@ final class LockedExecution {
             throw services.faults().inBody(command, request, changing(unit), fault);
         }
         return false;
+    }
+
+    /** What to throw after a fault in a body: an error for the client if a read has met a damaged value, and otherwise the fault. */
+    private RuntimeException explained(Unit unit, int slot, RuntimeException fault) {
+        CommandException damage = slot < 0 ? null : FailedReads.damage(call, unit.command(), fault);
+        if (damage == null) {
+            return fault;
+        }
+        services.faults().report(unit.command().name() + ", which has met a damaged value", fault);
+        call.followUps().run(call.caller(), unit.command(), unit.request(), false, addedIn);
+        return damage;
     }
 
     private InternalCommands addedIn(int database) {

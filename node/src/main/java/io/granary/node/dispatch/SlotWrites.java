@@ -9,6 +9,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.StripeLock;
 import org.jspecify.annotations.Nullable;
 
@@ -112,7 +113,7 @@ final class SlotWrites {
         } finally {
             replies.rewind(mark);
         }
-        if (reply.errors() - misplaced.excusedErrors() != errors && failure == null) {
+        if (reply.errors() - misplaced.excusedErrors() != errors && failure == null && !skipsFailed(unit)) {
             failure = failureOf(unit);
         }
     }
@@ -122,6 +123,15 @@ final class SlotWrites {
         StreamException first = failure;
         failure = null;
         return first;
+    }
+
+    /** Asks the follower whether the stream goes on after the error of the write that has just run. */
+    boolean skipsFailed(Unit unit) {
+        Request request = unit.request();
+        int key = unit.command().firstKey();
+        String ofKey = key <= 0 || key >= request.count() ? ""
+                : " of the key " + DamagedKeys.shown(request.bytes(), request.offset(key), request.length(key));
+        return !reply.lastError().equals(Errors.OUT_OF_MEMORY.text()) && follower.skipsFailed(unit.command().name() + ofKey);
     }
 
     /** Reports the error of any write that has just run, and returns how the stream ends. */

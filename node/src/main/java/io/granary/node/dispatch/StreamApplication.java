@@ -483,7 +483,7 @@ public final class StreamApplication implements AppliedStream {
         if (storesOpenSlot(unit)) {
             throw StreamException.inapplicable(error);
         }
-        if (unit.has(CommandFlag.WRITE) || error.equals(Errors.OUT_OF_MEMORY.text())) {
+        if (unit.has(CommandFlag.WRITE) && !writes.skipsFailed(unit) || error.equals(Errors.OUT_OF_MEMORY.text())) {
             throw reported(writes.failureOf(unit));
         }
         follower.erred(unit.command().fullName(), error);

@@ -57,6 +57,11 @@ public interface StreamFollower {
     /** Reports that a request has failed. The stream ends there if the data may differ now. */
     void erred(String command, String error);
 
+    /** Whether the stream goes on although a write has failed. {@code write} names the command and its key. */
+    default boolean skipsFailed(String write) {
+        return false;
+    }
+
     /**
      * Reports that this node does not know a request, so the stream ends before it. {@code command} is null if the name is
      * unknown.

@@ -7,6 +7,7 @@ import io.granary.node.system.Version;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.ValueCheck;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,8 +18,9 @@ import java.util.concurrent.atomic.LongAdder;
  *
  * <p>A fault is fatal if the data in memory may be wrong after it. There are three such cases. A fault in a command that
  * writes, or in the middle of a transaction, may leave a change half made. A broken invariant that a read has found means that
- * the data is already wrong. After an {@link Error}, such as a full heap, it is unknown which steps are missing. After a fatal
- * fault the node runs no further command, logs the fault, and exits with a failure and without saving.
+ * the data is already wrong, unless it is that of a single value ({@link ValueCheck}). After an {@link Error}, such as a full
+ * heap, it is unknown which steps are missing. After a fatal fault the node runs no further command, logs the fault, and exits
+ * with a failure and without saving.
  *
  * <p>After any other fault, only the client whose request has caused it is disconnected. Such a fault could repeat many times,
  * so the log shows a limited number. All of them are counted.
@@ -82,6 +84,7 @@ public final class Faults {
             return inside;
         }
         boolean fatal = changing || command.is(CommandFlag.WRITE) || fault instanceof Error
+                || fault instanceof RuntimeException thrown && ValueCheck.isOfAllocator(thrown)
                 || fault instanceof IllegalStateException && (command.flagBits() & FOR_DATA) != 0;
         if (fatal) {
             halt.run();
@@ -101,6 +104,11 @@ public final class Faults {
     /** Reports a fault after which data in memory may be wrong, and ends the node. */
     public void fatal(String where, Throwable fault) {
         report(where, fault, true);
+    }
+
+    /** Logs that some work goes on without a key, because its value is damaged. */
+    public void leftOut(String work, String key) {
+        log.warning(work + " leaves out the key " + key + ", because its value is damaged");
     }
 
     /** Reports an exception that has ended a thread or one of its tasks. */

@@ -3,11 +3,13 @@ package io.granary.node.keymigration;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
+import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.resp.RequestEncoder;
 import io.granary.resp.RequestWriter;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
@@ -64,6 +66,8 @@ final class KeyMigration {
     private boolean resent;
     /** Whether the target may have keys that are still here. */
     private boolean doubled;
+    /** Why a key stays here. The transfer fails with this error after the other keys have moved. */
+    private @Nullable TransferException unsent;
 
     /**
      * Connects to the target.
@@ -114,6 +118,9 @@ final class KeyMigration {
                 from = sendPiece(from);
             }
             whole = true;
+            if (unsent != null) {
+                throw unsent;
+            }
         } finally {
             if (doubled && !transfer.copy()) {
                 services.condition().keyMoves().interrupt(transfer.slot());
@@ -233,7 +240,7 @@ final class KeyMigration {
         }
     }
 
-    /** Sends a key. Returns the length of its serialized value, 0 if the key no longer exists. */
+    /** Sends a key. Returns the length of its serialized value, 0 if the key no longer exists or cannot be sent. */
     private long send(byte[] key) throws TransferException {
         try (Arena arena = Arena.ofConfined()) {
             long ttlMs = 0;
@@ -248,6 +255,10 @@ final class KeyMigration {
                     ttlMs = Math.max(0, expiryMs - services.clock().unixMs());
                 }
                 if (record == SlotStore.NONE || expiryMs >= 0 && ttlMs == 0) {
+                    return 0;
+                }
+                if (ValueCheck.marksDamage(DataTypes.KINDS.of(store, record), store, record)) {
+                    unsent = TransferException.of(ValueCheck.error(store, record));
                     return 0;
                 }
                 payload = ValuePayload.of(store, record, services.packs().value(), arena);

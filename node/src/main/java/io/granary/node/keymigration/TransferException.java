@@ -1,5 +1,7 @@
 package io.granary.node.keymigration;
 
+import io.granary.slots.command.CommandException;
+
 /** The target or the connection to it has failed. The message is the error for the client, with its error code. */
 final class TransferException extends Exception {
 
@@ -22,6 +24,11 @@ final class TransferException extends Exception {
 
     static TransferException reading(boolean timedOut) {
         return new TransferException("IOERR error or timeout reading to target instance", timedOut);
+    }
+
+    /** This node cannot send a key. */
+    static TransferException of(CommandException error) {
+        return new TransferException(error.text(), true);
     }
 
     /** The target has answered with an error. */

@@ -22,6 +22,8 @@ public enum ProblemCode {
     CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),
     /** A planned change of the owner would close clients of the standalone port. Its fact is {@code missing-files}. */
     FILES_SCARCE("Raise the limit of open files to twice maxclients and 128 more; prlimit does so for a running node"),
+    /** Its fact {@code keys} is the number of such keys. */
+    DAMAGED_VALUE("Remove each such key with DEL or SET at its primary, and report the fault as SECURITY.md says"),
     INTERNAL_FAULT("Pass on the bug report in the node's log, as SECURITY.md says"),
 
     // ---- the cluster ----

@@ -9,9 +9,11 @@ import io.granary.slots.Slot;
 import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.CutString;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.LargeValueVisitor;
 import io.granary.slots.keyspace.NotedKeys;
@@ -156,6 +158,10 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         if (isOver(expiryMs)) {
             return;
         }
+        if (!ValueCheck.isIntact(DataTypes.KINDS.of(store, record), store, record)) {
+            breakOffAtDamage(store.memory(), store.keyOffset(record), store.keyLength(record));
+            return;
+        }
         int length = (int) store.valueLength(record);
         int use = lastUse.number(store.accessClock(record));
         shown++;
@@ -252,6 +258,10 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         }
     }
 
+    private synchronized void breakOffAtDamage(MemorySegment memory, long key, int keyLength) {
+        breakOff("the value of the key " + DamagedKeys.shown(memory, key, keyLength) + " is damaged. Remove it with DEL or SET");
+    }
+
     private void breakOff(String reason) {
         broken = reason;
         free();
@@ -276,6 +286,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
         /** Whether the target and its replicas have the feature level of LOADPARTS. Then the target also knows all forms of values. */
         private final boolean targetIsNew;
+        private final Trees trees;
         private final PackedParts parts;
         private final NativeBytes empty = new NativeBytes();
         private final WholeValue whole = new WholeValue();
@@ -289,6 +300,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
         LargeValues(boolean targetIsNew, Trees trees) {
             this.targetIsNew = targetIsNew;
+            this.trees = trees;
             parts = new PackedParts(DataTypes.KINDS, trees);
             new ListpackBuilder(empty).end();
         }
@@ -296,11 +308,15 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         @Override
         public void begins(CutNote next) {
             value = next;
-            parts.begin(next);
             synchronized (SlotExportQueue.this) {
                 shown++;
             }
             ValueKind kind = DataTypes.KINDS.of(ValueType.ofKind(next.kind()));
+            if (!ValueCheck.isIntact(kind, next, trees, false)) {
+                breakOffAtDamage(next.memory(), next.keyOffset(), next.keyLength());
+                return;
+            }
+            parts.begin(next);
             asList = targetIsNew && kind instanceof ByteKind bytes && bytes.isRepeatedWhole() && next.head().elements() > WHOLE_BYTES_MAX;
             asWhole = !targetIsNew && kind.hasNewForm();
             send(kind(), value.expiryMs(), lastUse.number(value.accessClock()), empty);
@@ -308,6 +324,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
         @Override
         public void leaf(long leaf, long elements) {
+            if (broken != null) {
+                return;
+            }
             NativeBytes part = parts.leaf(leaf);
             if (asWhole) {
                 whole.take(part);
@@ -318,7 +337,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
         @Override
         public boolean rest() {
-            NativeBytes part = parts.rest();
+            NativeBytes part = broken == null ? parts.rest() : null;
             if (part != null) {
                 send(PackedRecords.CONTINUED, -1, -1, part);
             }
@@ -379,7 +398,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         @Override
         public void ends() {
             ValueType type = ValueType.ofKind(value.kind());
-            if (asWhole) {
+            if (asWhole && broken == null) {
                 whole.forEachPart(DataTypes.KINDS.of(type), part -> send(PackedRecords.CONTINUED, -1, -1, part));
             }
             synchronized (SlotExportQueue.this) {

@@ -140,6 +140,9 @@ public final class Loading implements ObsoleteFiles.Files {
         try (ReadableByteChannel source = disk.open(file); ShadowLoad load = shadow(replica, LoadNotice.WAIT)) {
             LoadedRdb loaded = load.loadFile(new StoppableChannel(source, stop), disk.size(file));
             tellProducer(loaded);
+            if (load.hasSkipped()) {
+                keepDamaged(file);
+            }
             load.swapIn(() -> { });
             atStart = loaded;
             removeMark();
@@ -170,22 +173,44 @@ public final class Loading implements ObsoleteFiles.Files {
         }
         Path file = file().toAbsolutePath();
         Path kept = file.resolveSibling(file.getFileName() + ".moved");
-        Path temporary = file.resolveSibling(kept.getFileName() + ".tmp");
         String ranges = lost.toString().replace(' ', ',');
         String found = "The RDB file has keys of slots that this node has given away: " + ranges + ". ";
         try {
-            disk.delete(temporary);
-            disk.link(file, temporary);
-            disk.move(temporary, kept);
-            // a rename does nothing if both names refer to the same file
-            disk.delete(temporary);
-            disk.syncDirectory(Objects.requireNonNull(file.getParent()));
+            link(file, kept);
             log.warning(found + "It is kept as " + kept + ". If the new owner lacks these keys, run: granary restore HOST:PORT " + kept
                     + " --ranges " + ranges);
         } catch (IOException | UnsupportedOperationException failure) {
             log.warning(found + "It cannot be kept as " + kept + ": " + failure
                     + ". If the new owner lacks these keys, copy the file before the next save");
         }
+    }
+
+    /** Whether the operator has allowed to load a file without its damaged values. */
+    public boolean skipsDamaged() {
+        return services.skipsDamaged();
+    }
+
+    /** Keeps a file that was not loaded completely under a second name, because the next save or rewrite removes it. */
+    public void keepDamaged(Path file) {
+        Path kept = file().toAbsolutePath().resolveSibling(file.getFileName() + ".damaged");
+        String found = file.getFileName() + " was loaded without its damaged values. ";
+        try {
+            link(file, kept);
+            log.warning(found + "It is kept as " + kept + ". Run BGSAVE, or BGREWRITEAOF for an append-only file, and then remove "
+                    + SkippedValues.DIRECTIVE);
+        } catch (IOException | UnsupportedOperationException failure) {
+            log.warning(found + "It cannot be kept as " + kept + ": " + failure + ". Copy it before the next save");
+        }
+    }
+
+    private void link(Path file, Path kept) throws IOException {
+        Path temporary = kept.resolveSibling(kept.getFileName() + ".tmp");
+        disk.delete(temporary);
+        disk.link(file, temporary);
+        disk.move(temporary, kept);
+        // a rename does nothing if both names refer to the same file
+        disk.delete(temporary);
+        disk.syncDirectory(Objects.requireNonNull(kept.getParent()));
     }
 
     /** Removes the end mark, because from here on the data may be newer than the file. */

@@ -9,15 +9,20 @@ import io.granary.persistence.aof.CommandWriter;
 import io.granary.persistence.rdb.RdbWriter;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.CutString;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
+import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.LargeValueVisitor;
+import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.Listpack;
@@ -67,6 +72,8 @@ public final class RdbStream {
     private SnapshotWriter writer;
     private long keysAtTheCut;
     private boolean fieldsExpire;
+    /** Whether slots were arriving at the cut. */
+    private boolean arriving;
     private List<byte[]> functions = List.of();
     private volatile long keysDone;
     /** Null until the snapshot begins to read records. */
@@ -246,6 +253,7 @@ public final class RdbStream {
         ReplicationPoint point = atTheCut.get();
         functions = services.functions().codes();
         policy = services.policy();
+        arriving = !services.keyspace().hidden().isEmpty();
         nowMs = services.clock().unixMs();
         for (int i = 0; i < keys.length; i++) {
             if (!includes(i)) {
@@ -306,9 +314,13 @@ public final class RdbStream {
         @Override
         public void begins(CutNote begun) {
             value = begun;
-            parts.begin(begun);
             enter(begun.database());
+            if (included && !ValueCheck.isIntact(DataTypes.KINDS.of(ValueType.ofKind(begun.kind())), begun, trees, arriving)) {
+                write(() -> leaveOut(value.database(), value.memory(), value.keyOffset(), value.keyLength()));
+                included = false;
+            }
             write(() -> {
+                parts.begin(begun);
                 requireKnown(value.database(), value.kind(), value.memory(), value.keyOffset(), value.keyLength());
                 before(value.database(), value.isBlessed(), value.accessClock(), value.memory(), value.keyOffset(), value.keyLength());
                 writer.largeValue(value.memory(), value.keyOffset(), value.keyLength(), ValueType.ofKind(value.kind()),
@@ -323,7 +335,7 @@ public final class RdbStream {
 
         @Override
         public boolean rest() {
-            NativeBytes part = parts.rest();
+            NativeBytes part = included ? parts.rest() : null;
             if (part != null) {
                 write(() -> writer.part(part.segment()));
             }
@@ -433,6 +445,10 @@ public final class RdbStream {
         if (!includes(recordDatabase)) {
             return;
         }
+        if (!DataTypes.KINDS.isValid(kind, memory, key + keyLength, valueLength)) {
+            leaveOut(recordDatabase, memory, key, keyLength);
+            return;
+        }
         requireKnown(recordDatabase, kind, memory, key, keyLength);
         before(recordDatabase, blessed, accessClock, memory, key, keyLength);
         writer.value(memory, key, keyLength, ValueType.ofKind(kind), Encoding.ofKind(kind),
@@ -440,6 +456,27 @@ public final class RdbStream {
         limit(limit, memory, key, keyLength);
         keysDone++;
         delay.pause();
+    }
+
+    /** Names a key with a damaged value in the snapshot, in the log, and among the problems of the node. */
+    private void leaveOut(int recordDatabase, MemorySegment memory, long key, int keyLength) throws IOException {
+        Keyspace keyspace = services.keyspace();
+        String name = DamagedKeys.shown(memory, key, keyLength) + " in " + keyspace.numbers().text(recordDatabase);
+        services.faults().leftOut("A snapshot", name);
+        writer.leftOut(name);
+        int slot = keyspace.numbers().slotOf(recordDatabase, memory, key, keyLength);
+        StripeLock lock = keyspace.lock(slot);
+        lock.lock();
+        try {
+            // the key may have another value since the cut
+            SlotStore store = keyspace.store(recordDatabase, slot);
+            long record = store.find(memory, key, keyLength);
+            if (record != SlotStore.NONE && !store.notes().isDamaged(record)) {
+                ValueCheck.marksDamage(DataTypes.KINDS.of(store, record), store, record);
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Writes the limit of the collection that was written last, if it has one. */

@@ -6,6 +6,7 @@ import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SlotStore;
@@ -22,10 +23,12 @@ final class ShadowKeys implements KeyBatch.Taker {
     private final Shadow shadow;
     private final CollectionLimits limits;
     private final MisplacedKeys misplaced;
+    private final SkippedValues skipped;
     /** The expected number of keys per slot, for each database. */
     private final AtomicLongArray expected;
 
-    ShadowKeys(Keyspace keyspace, Shadow shadow, CollectionLimits limits, MisplacedKeys misplaced) {
+    ShadowKeys(Keyspace keyspace, Shadow shadow, CollectionLimits limits, MisplacedKeys misplaced, SkippedValues skipped) {
+        this.skipped = skipped;
         this.keyspace = keyspace;
         this.shadow = shadow;
         this.limits = limits;
@@ -53,7 +56,8 @@ final class ShadowKeys implements KeyBatch.Taker {
             complete(key, DataTypes.KINDS.insert(
                     key.store, name, key.offset, key.length, key.hash, memory, value, key.valueLength, kind, key.expiryMs));
         } catch (CommandException _) {
-            throw damaged(key);
+            removePart(key, name);
+            skipped.add(key.database, DamagedKeys.shown(name, key.offset, key.length), damage(key), key.position);
         }
     }
 
@@ -64,7 +68,11 @@ final class ShadowKeys implements KeyBatch.Taker {
         try {
             complete(key, ValueIntake.insert(key.store, name, key.offset, key.length, key.hash, entry.value(), limits, key.expiryMs));
         } catch (CommandException _) {
-            throw damaged(key);
+            removePart(key, name);
+            throw RdbException.ofValue(damage(key), key.position);
+        } catch (RdbException refusal) {
+            removePart(key, name);
+            throw refusal;
         }
     }
 
@@ -75,8 +83,16 @@ final class ShadowKeys implements KeyBatch.Taker {
         }
     }
 
-    private static RdbException damaged(LoadedKey key) {
-        return new RdbException("a " + key.type.text() + " is damaged", key.position);
+    private static String damage(LoadedKey key) {
+        return "a " + key.type.text() + " is damaged";
+    }
+
+    /** Removes what was stored of a damaged value. */
+    private static void removePart(LoadedKey key, MemorySegment name) {
+        long record = key.store.find(name, key.offset, key.length, key.hash);
+        if (record != SlotStore.NONE) {
+            key.store.remove(record, key.hash);
+        }
     }
 
     /** If an earlier key has the same name, renames the misplaced one of both. Returns the memory with the name of the new key. */

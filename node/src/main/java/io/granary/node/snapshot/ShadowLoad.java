@@ -10,6 +10,7 @@ import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.AccessClock;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
@@ -48,6 +49,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private final RdbFacts facts = new RdbFacts();
     private final FunctionStore.Loading functions;
     private final KeyDelay delay;
+    private final SkippedValues skipped;
     private long expectedMax = EXPECTED_KEYS_MAX;
     private long keys;
     private long expired;
@@ -73,6 +75,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         limits = services.collectionLimits();
         functions = services.functions().load();
         delay = services.loadDelay();
+        skipped = new SkippedValues(keyspace.numbers(), warnings);
     }
 
     /**
@@ -100,10 +103,13 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
                 Filling filling = new Filling(reader)) {
             reader.read(filling);
             filling.lanes.settleAll();
+            if (!services.skipsDamaged()) {
+                skipped.requireNone();
+            }
             Optional.ofNullable(filling.misplaced.warning()).ifPresent(warnings);
             services.sourceVersion().accumulateAndGet(facts.sourceVersion(), Math::max);
             loaded = new LoadedRdb(
-                    keys, expired, facts.replication(), facts.producer(), reader.position(), reader.unread());
+                    keys - skipped.count(), expired, facts.replication(), facts.producer(), reader.position(), reader.unread());
             return loaded;
         } catch (MemoryExhaustedException _) {
             throw new IOException("the data does not fit into the memory of this node");
@@ -115,7 +121,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
 
         private final RdbReader reader;
         private final MisplacedKeys misplaced = new MisplacedKeys();
-        private final ShadowKeys stored = new ShadowKeys(keyspace, shadow, limits, misplaced);
+        private final ShadowKeys stored = new ShadowKeys(keyspace, shadow, limits, misplaced, skipped);
         private final LoadLanes lanes = new LoadLanes(services, stored);
 
         Filling(RdbReader reader) {
@@ -131,15 +137,28 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         public void value(RdbEntry entry) throws IOException {
             delay.pause();
             boolean over = entry.expiryMs() != RdbEntry.NONE && entry.expiryMs() < startedMs && !keepsExpired(entry);
+            // replicas that may continue from this RDB with a partial sync have to be told of each expired key
+            if (!over || facts.replication() != null) {
+                add(entry);
+            }
             if (over) {
                 expired++;
             } else {
                 keys++;
             }
-            // replicas that may continue from this RDB with a partial sync have to be told of each expired key
-            if (!over || facts.replication() != null) {
-                add(entry);
-            }
+        }
+
+        @Override
+        public boolean skipsDamaged(RdbEntry entry, String reason) {
+            keys++;
+            skipped.add(keyspace.numbers().fromFile(entry.database()), DamagedKeys.shown(entry.key().segment(), 0, entry.key().length()),
+                    reason, reader.position());
+            return true;
+        }
+
+        @Override
+        public void lacks(String clause) {
+            warnings.accept("The RDB " + clause);
         }
 
         /** The primary, or the server that this cluster follows, may have renewed the key since the RDB was written. */
@@ -254,6 +273,11 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     public long bytesDone() {
         CountingChannel now = source;
         return now == null ? 0 : now.bytes();
+    }
+
+    /** Whether the data lack damaged values that the RDB has. */
+    public boolean hasSkipped() {
+        return skipped.count() > 0;
     }
 
     /** The slots that the writer of the loaded RDB owned as a whole; none if it does not say so. */

@@ -25,6 +25,7 @@ public final class SnapshotServices {
     private final Faults faults;
     private final BooleanSetting packs;
     private final BooleanSetting sums;
+    private final BooleanSetting skipsDamaged;
     private final Supplier<EvictionPolicy> policy;
     private final LongSetting decayMinutes;
     private final LongSetting saveDelay;
@@ -56,6 +57,7 @@ public final class SnapshotServices {
         collections = new CollectionSettings(configuration);
         packs = configuration.flag("rdbcompression");
         sums = configuration.flag("rdbchecksum");
+        skipsDamaged = configuration.flag(SkippedValues.DIRECTIVE);
         decayMinutes = configuration.number("lfu-decay-time");
         saveDelay = configuration.number("rdb-key-save-delay");
         loadDelay = configuration.number("key-load-delay");
@@ -108,6 +110,10 @@ public final class SnapshotServices {
     /** Whether an RDB is written with a checksum, and whether the checksum is verified on loading. */
     boolean sums() {
         return sums.value();
+    }
+
+    boolean skipsDamaged() {
+        return skipsDamaged.value();
     }
 
     CollectionLimits collectionLimits() {

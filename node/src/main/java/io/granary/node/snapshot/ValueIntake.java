@@ -57,7 +57,7 @@ public final class ValueIntake {
             throw new IOException("a value does not fit into the memory of this node");
         }
         if (store.newTrees().head(store.head(record)).elements() < value.entries()) {
-            throw new RdbException("a " + value.type().text() + " has an element twice", 0);
+            throw RdbException.ofValue("a " + value.type().text() + " has an element twice", 0);
         }
         return record;
     }

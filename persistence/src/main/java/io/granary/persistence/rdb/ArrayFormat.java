@@ -154,7 +154,7 @@ final class ArrayFormat implements ValueFormat {
     @Override
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (Listpack.isEnd(entries.segment(), Listpack.first(0)) || !UniqueElements.areUnique(entries.segment(), 2)) {
-            throw in.refusal("an array is damaged: it is empty, or has an index twice");
+            throw in.damage("an array is damaged: it is empty, or has an index twice");
         }
         return Encoding.RAW;
     }

@@ -181,7 +181,7 @@ final class HashFormat implements ValueFormat {
     private static long time(long expiry, long baseMs, RdbInput in) throws RdbException {
         long expiryMs = expiry == 0 ? 0 : baseMs + expiry;
         if (expiryMs < 0) {
-            throw in.refusal("the expiry of a field is no time");
+            throw in.damage("the expiry of a field is no time");
         }
         return Math.min(expiryMs, ElementExpiry.MS_MAX);
     }
@@ -223,7 +223,7 @@ final class HashFormat implements ValueFormat {
         long elements = Listpack.count(fields.segment(), 0);
         if (elements == 0 || elements % step != 0 || expiring && !ExpiryOrder.isValid(fields.segment(), EXPIRING_STEP)
                 || !UniqueElements.areUnique(fields.segment(), step)) {
-            throw in.refusal("a hash is damaged: it is empty, has a field twice, or lacks a value");
+            throw in.damage("a hash is damaged: it is empty, has a field twice, or lacks a value");
         }
         return expiring ? Encoding.LISTPACK_EXPIRING : Encoding.LISTPACK;
     }
@@ -232,7 +232,7 @@ final class HashFormat implements ValueFormat {
         try (NativeBytes old = new NativeBytes()) {
             in.string(old);
             if (!(rdbType == RdbFormat.TYPE_HASH_ZIPLIST ? Ziplist.copy(old, fields) : Zipmap.copy(old, fields))) {
-                throw in.refusal("a hash is damaged");
+                throw in.damage("a hash is damaged");
             }
         }
     }

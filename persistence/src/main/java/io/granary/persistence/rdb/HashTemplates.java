@@ -36,7 +36,9 @@ final class HashTemplates implements AutoCloseable {
             return names(in);
         }
         NativeBytes names = added();
-        in.listpack(names);
+        if (!in.readsListpack(names)) {
+            throw in.refusal("a listpack is damaged");
+        }
         return names;
     }
 

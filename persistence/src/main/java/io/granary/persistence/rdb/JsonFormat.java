@@ -162,7 +162,7 @@ final class JsonFormat implements ModuleFormat {
         try {
             TextParser.parse(string.segment(), 0, string.length(), document);
         } catch (CommandException e) {
-            throw in.refusal("a JSON document is damaged: " + e.text());
+            throw ModuleData.damage("a JSON document is damaged: " + e.text(), in);
         }
     }
 

@@ -70,7 +70,7 @@ final class ListFormat implements ValueFormat {
     @Override
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (Listpack.isEnd(entries.segment(), Listpack.first(0))) {
-            throw in.refusal("a list is empty");
+            throw in.damage("a list is empty");
         }
         return Encoding.LISTPACK;
     }
@@ -89,7 +89,7 @@ final class ListFormat implements ValueFormat {
             if (rdbType != RdbFormat.TYPE_LIST_QUICKLIST_2) {
                 in.string(node);
                 if (!Ziplist.copy(node, elements)) {
-                    throw in.refusal("a ziplist is damaged");
+                    throw in.damage("a ziplist is damaged");
                 }
             } else if (container == PLAIN_NODE) {
                 in.string(node);

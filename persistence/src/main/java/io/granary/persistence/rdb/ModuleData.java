@@ -146,6 +146,16 @@ final class ModuleData {
         skipFields(in, scratch, null);
     }
 
+    /** Skips the remaining fields of a damaged value, and returns the exception for it. */
+    static RdbException damage(String reason, RdbInput in) throws IOException {
+        try (NativeBytes scratch = new NativeBytes()) {
+            skipValue(in, scratch);
+            return in.damage(reason);
+        } catch (RdbException _) {
+            return in.refusal(reason);
+        }
+    }
+
     /** The first number and the first text of a module's data. */
     private static final class Beginning {
         private long number;

@@ -10,6 +10,7 @@ public final class RdbException extends IOException {
     private final String reason;
     private final long offset;
     private final boolean ofMissingType;
+    private boolean ofValue;
 
     /** @param offset the number of bytes before the position of the error */
     public RdbException(String reason, long offset) {
@@ -26,6 +27,18 @@ public final class RdbException extends IOException {
     /** Reports a valid value whose type this version does not support. {@code what} describes the value. */
     static RdbException ofMissingType(String what, long offset) {
         return new RdbException(what + ", a type that this version does not have", offset, true);
+    }
+
+    /** Reports a damaged value, after which the reader can still find the next key. */
+    public static RdbException ofValue(String reason, long offset) {
+        RdbException damage = new RdbException(reason, offset);
+        damage.ofValue = true;
+        return damage;
+    }
+
+    /** Whether the damage is limited to one value. */
+    public boolean isOfValue() {
+        return ofValue;
     }
 
     /** A description of the error for the operator. */

@@ -61,6 +61,8 @@ final class RdbFormat {
      * counts.
      */
     static final String PRODUCER_COUNTS = "producer-counts";
+    /** The name of an auxiliary field in place of a key whose value was damaged. It names the key for people. */
+    static final String LEFT_OUT = "granary-left-out";
 
     /** The first RDB version with a checksum at the end. */
     static final int VERSION_OF_CHECKSUMS = 5;

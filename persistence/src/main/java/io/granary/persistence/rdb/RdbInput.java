@@ -116,6 +116,11 @@ final class RdbInput implements AutoCloseable {
         return new RdbException(reason, position());
     }
 
+    /** Refuses the content of a value. The value, or the current one of its {@link RdbEntries}, must have been read to its end. */
+    RdbException damage(String reason) {
+        return RdbException.ofValue(reason, position());
+    }
+
     /** The checksum of all bytes that were read so far. */
     long checksum() {
         crc = Crc64.update(crc, buffer, summed, at - summed);
@@ -318,17 +323,25 @@ final class RdbInput implements AutoCloseable {
 
     /** Reads a string that contains a listpack in either dialect, and checks every byte of it. */
     void listpack(NativeBytes into) throws IOException {
+        if (!readsListpack(into)) {
+            throw damage("a listpack is damaged");
+        }
+    }
+
+    /** As {@link #listpack}, in the middle of a value. Returns false if the listpack is damaged. */
+    boolean readsListpack(NativeBytes into) throws IOException {
         string(into);
         if (Listpack.isValid(into.segment(), 0, into.length())) {
-            return;
+            return true;
         }
         try (NativeBytes padded = new NativeBytes()) {
             if (!ListpackDialect.PADDED.translate(into.segment(), 0, into.length(), padded)
                     || !Listpack.isValid(padded.segment(), 0, padded.length())) {
-                throw refusal("a listpack is damaged");
+                return false;
             }
             into.clear();
             padded.drain(into::append);
+            return true;
         }
     }
 

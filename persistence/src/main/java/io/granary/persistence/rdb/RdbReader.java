@@ -165,6 +165,8 @@ public final class RdbReader implements AutoCloseable {
                 in.string(text);
                 if (name.equals(RdbFormat.PRODUCER_COUNTS)) {
                     in.expectProducerCounts();
+                } else if (name.equals(RdbFormat.LEFT_OUT)) {
+                    visitor.lacks("lacks the key " + text.text(NAME_BYTES_MAX).replaceAll("[^ -~]", "?") + ", whose value was damaged");
                 }
                 visitor.auxiliary(name, text);
             }
@@ -221,13 +223,27 @@ public final class RdbReader implements AutoCloseable {
             throw in.refusal("this RDB of version " + version + " holds a value of the unknown type " + type + " at key '"
                     + shownKey() + "'");
         }
-        if (read(type, typeName, visitor)) {
-            visitor.value(entry);
-            while (entry.value.nextPart()) {
-                // the visitor has not read this part, so it is skipped
+        try {
+            if (read(type, typeName, visitor)) {
+                visitor.value(entry);
+                while (entry.value.nextPart()) {
+                    // the visitor has not read this part, so it is skipped
+                }
             }
+        } catch (RdbException refused) {
+            if (!refused.isOfValue()) {
+                throw refused;
+            }
+            if (!visitor.skipsDamaged(entry, refused.reason())) {
+                throw atKey(refused);
+            }
+            entry.value.skipDamaged();
         }
         entry.next();
+    }
+
+    private RdbException atKey(RdbException refused) {
+        return new RdbException("at key '" + shownKey() + "', " + refused.reason(), refused.offset());
     }
 
     /** Reads a value. Returns false if it is that of a module, and the visitor leaves it out. */
@@ -244,7 +260,7 @@ public final class RdbReader implements AutoCloseable {
                 return true;
             }
         } catch (RdbException refused) {
-            throw new RdbException("at key '" + shownKey() + "', " + refused.reason(), refused.offset());
+            throw refused.isOfValue() ? refused : atKey(refused);
         }
         String name = ModuleData.typeName(id);
         if (!visitor.leavesOut(name)) {

@@ -64,7 +64,8 @@ public final class RdbValue implements AutoCloseable {
     private void readPart(RdbEntries from, RdbInput input) throws IOException {
         bytes.clear();
         ListpackBuilder part = new ListpackBuilder(bytes);
-        for (; left > 0 && bytes.length() < PART_BYTES; left--) {
+        while (left > 0 && bytes.length() < PART_BYTES) {
+            left--;
             from.reader().next(part);
         }
         part.end();
@@ -92,6 +93,19 @@ public final class RdbValue implements AutoCloseable {
         }
         readPart(entries, in);
         return true;
+    }
+
+    /** Skips the remaining parts of a damaged value. */
+    void skipDamaged() throws IOException {
+        while (left > 0) {
+            try {
+                nextPart();
+            } catch (RdbException refusal) {
+                if (!refusal.isOfValue()) {
+                    throw refusal;
+                }
+            }
+        }
     }
 
     /** Combines all parts of a value, for receivers that need the whole value. */

@@ -9,6 +9,17 @@ public interface RdbVisitor {
     /** Receives a key with its value. If this method throws an exception, the reader stops. */
     void value(RdbEntry entry) throws IOException;
 
+    /**
+     * Whether to go on after a key with a damaged value. Otherwise the reader stops. {@link #value} may have got the first parts of
+     * the value.
+     */
+    default boolean skipsDamaged(RdbEntry entry, String reason) {
+        return false;
+    }
+
+    /** Gets a clause that begins with "lacks" for each key that the writer has left out, because its value was damaged. */
+    default void lacks(String clause) {}
+
     /** A fact about the file or the server that wrote it, such as {@code redis-ver} or {@code repl-id}. */
     default void auxiliary(String name, NativeBytes value) throws IOException {}
 

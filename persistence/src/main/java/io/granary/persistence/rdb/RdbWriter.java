@@ -157,6 +157,11 @@ public final class RdbWriter implements SnapshotWriter {
         }
     }
 
+    @Override
+    public void leftOut(String key) throws IOException {
+        auxiliary(RdbFormat.LEFT_OUT, key);
+    }
+
     private void text(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
         try (Arena arena = Arena.ofConfined()) {

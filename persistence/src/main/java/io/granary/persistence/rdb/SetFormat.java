@@ -124,7 +124,7 @@ final class SetFormat implements ValueFormat {
             in.elements(into, 1);
             long expiryMs = expiry == 0 ? 0 : earliestMs + expiry - 1;
             if (expiryMs < 0) {
-                throw in.refusal("the expiry of a member is no time");
+                throw in.damage("the expiry of a member is no time");
             }
             into.add(expiryMs);
         });
@@ -142,7 +142,7 @@ final class SetFormat implements ValueFormat {
             return expiring(in, entries);
         }
         if (Listpack.isEnd(entries.segment(), Listpack.first(0)) || !UniqueElements.areUnique(entries.segment(), 1)) {
-            throw in.refusal("a set is empty or has a member twice");
+            throw in.damage("a set is empty or has a member twice");
         }
         return Encoding.LISTPACK;
     }
@@ -152,7 +152,7 @@ final class SetFormat implements ValueFormat {
         long elements = Listpack.count(bytes, 0);
         if (elements == 0 || elements % EXPIRING_STEP != 0 || !ExpiryOrder.isValid(bytes, EXPIRING_STEP)
                 || !UniqueElements.areUnique(bytes, EXPIRING_STEP)) {
-            throw in.refusal("a set is damaged: it is empty, has a member twice, or lacks an expiry");
+            throw in.damage("a set is damaged: it is empty, has a member twice, or lacks an expiry");
         }
         return Encoding.LISTPACK_EXPIRING;
     }
@@ -162,7 +162,7 @@ final class SetFormat implements ValueFormat {
         if (rdbType == RdbFormat.TYPE_SET_INTSET) {
             in.string(into);
             if (!IntegerSet.isValid(into.segment(), 0, into.length())) {
-                throw in.refusal("a set of integers is damaged");
+                throw in.damage("a set of integers is damaged");
             }
             return Encoding.INTSET;
         }

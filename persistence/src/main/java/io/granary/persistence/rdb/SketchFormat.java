@@ -103,7 +103,7 @@ abstract class SketchFormat implements ModuleFormat {
 
     final void require(boolean valid, RdbInput in) throws IOException {
         if (!valid) {
-            throw in.refusal("a " + name + " is damaged");
+            throw ModuleData.damage("a " + name + " is damaged", in);
         }
     }
 

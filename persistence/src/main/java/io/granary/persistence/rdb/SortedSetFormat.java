@@ -151,7 +151,7 @@ final class SortedSetFormat implements ValueFormat {
         long elements = Listpack.count(members.segment(), 0);
         if (elements == 0 || elements % STEP != 0 || !inOrder && !isInOrder(members.segment())
                 || !UniqueElements.areUnique(members.segment(), STEP)) {
-            throw in.refusal("a sorted set is damaged: it is empty, out of order, has a member twice, or lacks a score");
+            throw in.damage("a sorted set is damaged: it is empty, out of order, has a member twice, or lacks a score");
         }
         return Encoding.LISTPACK;
     }
@@ -161,7 +161,7 @@ final class SortedSetFormat implements ValueFormat {
         try (NativeBytes old = new NativeBytes()) {
             in.string(old);
             if (!Ziplist.copy(old, members)) {
-                throw in.refusal("a sorted set is damaged");
+                throw in.damage("a sorted set is damaged");
             }
         }
         members.end();
@@ -169,7 +169,7 @@ final class SortedSetFormat implements ValueFormat {
 
     private static double number(RdbInput in, double score) throws IOException {
         if (Double.isNaN(score)) {
-            throw in.refusal("a score is not a number");
+            throw in.damage("a score is not a number");
         }
         return score;
     }
@@ -193,7 +193,7 @@ final class SortedSetFormat implements ValueFormat {
             if (end < length) {
                 int digits = length - end - 1;
                 if (!IntegerText.is(text, end + 1L, digits) || IntegerText.parse(text, end + 1L, digits) < 0) {
-                    throw in.refusal("the expiry of a member is no time");
+                    throw in.damage("the expiry of a member is no time");
                 }
                 expiryMs = IntegerText.parse(text, end + 1L, digits);
             }

@@ -191,13 +191,14 @@ final class StreamFormat implements ValueFormat {
 
         Encoding run() throws IOException {
             long nodes = in.length(Long.MAX_VALUE, "a number of nodes");
+            boolean valid = true;
             for (long i = 0; i < nodes; i++) {
                 section(StreamSection.NODE);
                 if (in.length() != ID_BYTES) {
                     throw in.refusal("the node of a stream has no ID");
                 }
                 id();
-                in.listpack(string);
+                valid &= in.readsListpack(string);
                 sections.add(string.segment(), 0, (int) string.length());
             }
             section(StreamSection.FACTS);
@@ -214,6 +215,9 @@ final class StreamFormat implements ValueFormat {
                 group();
             }
             boolean idempotent = rdbType >= RdbFormat.TYPE_STREAM_4 && producers();
+            if (!valid) {
+                throw in.damage("a listpack is damaged");
+            }
             sections.end();
             return idempotent ? Encoding.STREAM_IDEMPOTENT : Encoding.STREAM;
         }

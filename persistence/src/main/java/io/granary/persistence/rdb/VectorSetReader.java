@@ -145,7 +145,7 @@ final class VectorSetReader {
 
     private void end(ListpackBuilder into) throws IOException {
         if (links != 0) {
-            throw in.refusal("the links between the elements of a vector set are damaged");
+            throw ModuleData.damage("the links between the elements of a vector set are damaged", in);
         }
         if (in.length() != ModuleData.END) {
             throw in.refusal("there is more after a vector set");

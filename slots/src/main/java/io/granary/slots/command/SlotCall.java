@@ -97,10 +97,21 @@ public class SlotCall extends KeyLookup {
 
     /** Whether a look-up has found a record. Throws an error if the record has another type. */
     public final boolean isPresent(long record, ValueType type) {
-        if (record != SlotStore.NONE && store().type(record) != type.code) {
+        if (record == SlotStore.NONE) {
+            return false;
+        }
+        if (store().type(record) != type.code) {
             throw Errors.WRONG_TYPE;
         }
-        return record != SlotStore.NONE;
+        requireUndamaged(record);
+        return true;
+    }
+
+    /** Refuses a value that was found damaged, because a fault in a write to it would end the node. */
+    public final void requireUndamaged(long record) {
+        if (store().notes().isDamaged(record) && !settings().streamed()) {
+            throw ValueCheck.error(store(), record);
+        }
     }
 
     /** Throws an error if a record is not a string. */

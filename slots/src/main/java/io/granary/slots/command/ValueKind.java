@@ -135,6 +135,11 @@ public interface ValueKind {
         throw neverLarge();
     }
 
+    /** Whether a result of {@link #pack} is valid. The listpack begins at offset 0. */
+    default boolean isValidPart(MemorySegment part, long length) {
+        return Listpack.isValid(part, 0, length);
+    }
+
     /**
      * Packs the data that a value has beside its leaves. {@code trees} gives access to the current value, or to the value at the
      * cut of a snapshot.

@@ -34,6 +34,7 @@ final class Database {
 
     /** Null until the first store is made, for the same reason. */
     private volatile @Nullable DatabaseTotals totals;
+    final DamagedKeys damaged = new DamagedKeys();
 
     /**
      * For each slot, the number of keys and the number of keys with an expiry. Written with the slot's lock held; any thread may

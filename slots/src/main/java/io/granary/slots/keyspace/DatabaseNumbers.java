@@ -150,4 +150,10 @@ public final class DatabaseNumbers {
         }
         return StandaloneDatabases.contain(database) ? StandaloneDatabases.inFile(database) : numberInCluster(database);
     }
+
+    /** A database in messages for the operator. */
+    public String text(int database) {
+        int server = standaloneServer(database);
+        return "database " + forClients(database) + (server < 0 ? "" : " of standalone server " + (server + 1));
+    }
 }

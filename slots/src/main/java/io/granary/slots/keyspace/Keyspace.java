@@ -457,6 +457,11 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
+    /** The {@linkplain DamagedKeys#shown names} of the keys whose values were found damaged. Needs no lock. */
+    public List<String> damagedKeys(int database) {
+        return databases[database].damaged.names();
+    }
+
     /**
      * Removes all keys of a database; {@link #reclaim} frees their records. The caller holds all locks, or no other thread sees
      * the database.

@@ -5,8 +5,8 @@ import io.granary.slots.tree.TreeEvacuation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients have set for single keys of a store, beside their records: keys that no policy evicts (BLESS), and collections with a limit
- * (LIMIT). The caller holds the slot's lock for every method unless it says otherwise.
+ * What is noted for single keys of a store, beside their records: keys that no policy evicts (BLESS), collections with a limit (LIMIT), and
+ * damaged values. The caller holds the slot's lock for every method unless it says otherwise.
  */
 public final class NotedKeys {
 
@@ -14,9 +14,35 @@ public final class NotedKeys {
     private @Nullable KeyNotes blessed;
     private @Nullable KeyNotes limits;
     private int countedBlessed;
+    /** Whether {@link DamagedKeys} may have keys of this store. */
+    private boolean anyDamaged;
 
     NotedKeys(SlotStore store) {
         this.store = store;
+    }
+
+    /** Whether the value in a record was found damaged. */
+    public boolean isDamaged(long record) {
+        return anyDamaged && store.database.damaged.contains(store.hash(record));
+    }
+
+    /** Notes that the value in a record is damaged, until it is removed or replaced. */
+    public void markDamaged(long record) {
+        anyDamaged = true;
+        store.database.damaged.add(store, record);
+    }
+
+    private void forgetDamage(long hash) {
+        if (anyDamaged) {
+            store.database.damaged.remove(hash);
+        }
+    }
+
+    private void forgetAllDamage() {
+        if (anyDamaged) {
+            store.database.damaged.removeSlot(store.slot());
+            anyDamaged = false;
+        }
     }
 
     /** Whether no policy evicts the key of a record. */
@@ -122,22 +148,27 @@ public final class NotedKeys {
         }
     }
 
-    /** Gives a key the limit of another one, and its protection from eviction. */
+    /** Gives a key the notes of another one. */
     public void take(long record, SlotStore from, long source) {
         bless(record, from.notes().isBlessed(source));
         limit(record, from.notes().limit(source));
         release(store.hash(record));
+        if (from.notes().isDamaged(source)) {
+            markDamaged(record);
+        }
     }
 
-    /** A value of another type has replaced that of a key. The key stays reserved, because {@link #take} may follow. */
-    void typeChanged(long hash) {
-        if (limits != null) {
+    /** Another value has replaced that of a key. The key stays reserved, because {@link #take} may follow. */
+    void replaced(long hash, boolean otherType) {
+        forgetDamage(hash);
+        if (otherType && limits != null) {
             limits.empty(hash);
         }
     }
 
     /** The key was removed. */
     void forget(long hash) {
+        forgetDamage(hash);
         if (blessed != null) {
             blessed.set(hash, KeyNotes.NONE);
             countBlessed();
@@ -159,6 +190,7 @@ public final class NotedKeys {
 
     /** Hands over all notes, because a snapshot still needs them after a flush. The caller has to {@link #clear} them. */
     NotedKeys detach() {
+        forgetAllDamage();
         NotedKeys detached = new NotedKeys(store);
         detached.blessed = blessed;
         detached.limits = limits;
@@ -170,6 +202,7 @@ public final class NotedKeys {
 
     /** The store is empty. */
     void clear() {
+        forgetAllDamage();
         if (blessed != null) {
             blessed.clear();
             countBlessed();

@@ -270,8 +270,8 @@ public final class SlotStore extends WritableRecords {
     }
 
     @Override
-    void typeChanged(long hash) {
-        notes.typeChanged(hash);
+    void replaced(long hash, boolean otherType) {
+        notes.replaced(hash, otherType);
     }
 
     @Override

@@ -43,8 +43,8 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     /** Called when a key was removed. */
     abstract void forgetNotes(long hash);
 
-    /** Called when a value of another type has replaced that of a key. */
-    abstract void typeChanged(long hash);
+    /** Called when a value that is no string was replaced. */
+    abstract void replaced(long hash, boolean otherType);
 
     /** Whether a snapshot is running. If not, {@link #keep} does nothing. */
     public final boolean isInSnapshot() {
@@ -174,8 +174,8 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         if (tree != SlotStore.NONE) {
             discard(tree);
         }
-        if (before != kind && KindByte.type(before) != KindByte.type(kind)) {
-            typeChanged(hash);
+        if (!KindByte.isString(before)) {
+            replaced(hash, KindByte.type(before) != KindByte.type(kind));
         }
         return target;
     }

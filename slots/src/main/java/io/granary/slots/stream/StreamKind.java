@@ -10,6 +10,7 @@ import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.IdTree;
@@ -125,6 +126,17 @@ public final class StreamKind implements ValueKind {
             into.add(node.masterSequence());
             into.addListpack(node.memory(), node.first(), node.end());
         }
+    }
+
+    @Override
+    public boolean isValidPart(MemorySegment part, long length) {
+        if (Listpack.isEmpty(part, 0, length)) {
+            return true;
+        }
+        long ms = Listpack.next(part, Listpack.first(0));
+        StreamId master = new StreamId(Listpack.integer(part, ms), Listpack.integer(part, Listpack.next(part, ms)));
+        long node = Listpack.skip(part, ms, 2);
+        return NodeCheck.of(part, Listpack.stringOffset(part, node), Listpack.stringLength(part, node), master, StreamId.MIN) != null;
     }
 
     @Override

@@ -62,9 +62,20 @@ public final class Trees {
 
     /** Visits all leaves of a value in the order in which a snapshot reads them. The value's slot is locked. */
     public void forEachLeaf(CellOwner owner, long head, LeafReader reader) {
-        TreeKind kind = TreeKind.of(head(head).kind());
-        BlockTree tree = of(kind);
+        BlockTree tree = of(TreeKind.of(head(head).kind()));
         tree.open(owner, head);
+        forEachLeaf(tree, reader);
+    }
+
+    /** As the other method, for a value at the cut of a snapshot that has not passed any of its cells yet. */
+    public void forEachLeaf(CutNote note, LeafReader reader) {
+        BlockTree tree = of(TreeKind.of(note.head().kind()));
+        tree.head().at(note.head().offset());
+        forEachLeaf(tree, reader);
+    }
+
+    private static void forEachLeaf(BlockTree tree, LeafReader reader) {
+        TreeKind kind = tree.kind;
         tree.seek(kind.isReadBackwards() ? tree.size() - 1 : 0);
         do {
             reader.read(tree.head(), tree.leaf);

@@ -3,6 +3,8 @@ package io.granary.slots.types;
 import io.granary.slots.command.ChangedFields;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.ExpiringValue;
+import io.granary.slots.command.ValueCheck;
+import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.ExpiryProgress;
 import io.granary.slots.keyspace.FieldDeadlines;
 import io.granary.slots.keyspace.Keyspace;
@@ -184,7 +186,12 @@ public final class ExpiredElements {
     private void removeEarliest(SlotStore store, long nowMs) {
         List<ExpiringValue> due = new ArrayList<>();
         store.fieldDeadlines().takeEarliest(record -> {
-            ExpiringValue value = kinds.of(ValueType.of(store.type(record))).expiring(store, record, trees);
+            ValueKind kind = kinds.of(store, record);
+            // a fault in the removal would end the node. The check of a large value would take too long
+            if (store.notes().isDamaged(record) || !store.isLarge(record) && ValueCheck.marksDamage(kind, store, record)) {
+                return;
+            }
+            ExpiringValue value = kind.expiring(store, record, trees);
             if (value.mayHaveExpired(nowMs)) {
                 due.add(value);
             } else {

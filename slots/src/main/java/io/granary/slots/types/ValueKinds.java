@@ -42,6 +42,10 @@ public final class ValueKinds {
         return byType[type.code];
     }
 
+    public ValueKind of(SlotStore store, long record) {
+        return byType[store.type(record)];
+    }
+
     /**
      * Whether the bytes from a peer are a valid value that can be stored unchanged. In a valid value, no length or offset
      * points outside of the value.

@@ -59,4 +59,10 @@ final class KeyCensus implements RdbVisitor {
         entry.value().gather();
         return KEY_BYTES + key.length + entry.value().bytes().length();
     }
+
+    /** {@link KeySender} names the key. */
+    @Override
+    public boolean skipsDamaged(RdbEntry entry, String reason) {
+        return true;
+    }
 }

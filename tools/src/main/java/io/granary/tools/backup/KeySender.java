@@ -98,6 +98,20 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         latest = former;
     }
 
+    @Override
+    public boolean skipsDamaged(RdbEntry entry, String reason) {
+        latest = null;
+        if (choice.contains(entry.database(), entry.key().toArray())) {
+            refusals.add(entry.key().toArray(), reason);
+        }
+        return true;
+    }
+
+    @Override
+    public void lacks(String clause) {
+        refusals.lacking("a file " + clause);
+    }
+
     /** The limit of a collection follows the key in the RDB. */
     @Override
     public void auxiliary(String name, NativeBytes value) throws IOException {

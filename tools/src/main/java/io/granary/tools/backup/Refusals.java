@@ -7,7 +7,9 @@ import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What a cluster cannot take of a backup, because it runs a server or a release that does not know a type of values or a command. The
@@ -19,6 +21,7 @@ public final class Refusals {
     private static final int SHOWN_KEY_CHARS_MAX = 128;
 
     private final List<String> named = new ArrayList<>();
+    private final Set<String> lacking = new LinkedHashSet<>();
     private long values;
     private long notes;
     private String noteReason = "";
@@ -68,9 +71,16 @@ public final class Refusals {
         lastingSet = shown(key);
     }
 
+    /** Notes a key that the writer of a file has left out. */
+    synchronized void lacking(String text) {
+        if (lacking.size() < NAMED_MAX) {
+            lacking.add(text);
+        }
+    }
+
     /** What keys of the cluster have lost: texts for people. */
     public synchronized List<String> losses() {
-        List<String> losses = new ArrayList<>();
+        List<String> losses = new ArrayList<>(lacking);
         if (notes > 0) {
             losses.add(notes + " keys have lost their limit (LIMIT) or their protection from eviction (BLESS), such as " + noteReason);
         }

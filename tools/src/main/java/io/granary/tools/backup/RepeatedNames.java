@@ -121,4 +121,10 @@ final class RepeatedNames implements RdbVisitor, AutoCloseable {
     public void close() {
         arena.close();
     }
+
+    /** {@link KeySender} names the key. */
+    @Override
+    public boolean skipsDamaged(RdbEntry entry, String reason) {
+        return true;
+    }
 }

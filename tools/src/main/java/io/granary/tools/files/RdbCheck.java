@@ -63,6 +63,13 @@ public final class RdbCheck implements RdbVisitor {
         }
     }
 
+    @Override
+    public void lacks(String clause) {
+        if (leftOut.size() < NOTES_MAX) {
+            leftOut.add("it " + clause);
+        }
+    }
+
     private List<String> remarks() {
         List<String> remarks = new ArrayList<>(leftOut);
         if (databases > DATABASES_OF_NODE) {

@@ -1,11 +1,14 @@
 package io.granary.tools.granary;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.node.shared.SavedState;
 import io.granary.node.system.Clock;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.backup.BackupNote;
 import io.granary.tools.backup.OldBackups;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.NodeProblem;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ServerReport;
 import io.granary.tools.cluster.StopSign;
@@ -87,6 +90,7 @@ final class BackupCommand implements Callable<Integer> {
         if (taken.shared().problem() != null) {
             screen.warn("The shared users and settings are not in the backup: " + taken.shared().problem());
         }
+        taken.files().forEach(file -> warnOfDamage(file.primary().address(), screen));
         List<Path> removed = keep == null ? List.of() : new OldBackups(folder).remove(keep);
         removed.forEach(old -> screen.say("Removed the old backup " + old));
         Map<String, Object> facts = facts(folder, taken.files());
@@ -96,6 +100,16 @@ final class BackupCommand implements Callable<Integer> {
         facts.put("removed", removed.stream().map(Path::toString).toList());
         screen.print(facts);
         return ExitCode.OK;
+    }
+
+    /** A snapshot leaves out damaged values, and its node knows them afterwards. */
+    private void warnOfDamage(Address primary, Screen screen) {
+        try (Connection node = Connection.open(primary, options.access())) {
+            NodeProblem.parseAll(node.call("PROBLEMS")).stream().filter(problem -> problem.is(ProblemCode.DAMAGED_VALUE))
+                    .forEach(problem -> screen.warn(primary + " " + problem.cause()));
+        } catch (IOException _) {
+            // Other servers lack this command. The file names such keys, too.
+        }
     }
 
     /** Runs until the process is stopped. */

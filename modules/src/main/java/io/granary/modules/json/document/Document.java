@@ -387,6 +387,9 @@ public final class Document {
 
     /** Copies a string that lies in several leaves. */
     private MemorySegment joined(long first, long end) {
+        if (end > length) {
+            throw new IllegalStateException("a string ends after its document");
+        }
         MemorySegment copy = joining == null ? Arena.ofAuto().allocate(Math.max(1, end - first)) : joining.resize(end - first);
         for (long at = first; at < end; ) {
             if (at < from || at >= to) {

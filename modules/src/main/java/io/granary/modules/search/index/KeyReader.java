@@ -1,8 +1,10 @@
 package io.granary.modules.search.index;
 
+import io.granary.modules.json.JsonKind;
 import io.granary.modules.json.JsonValue;
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
+import io.granary.modules.json.document.FormCheck;
 import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.document.TextWriter;
 import io.granary.modules.json.path.PathSearch;
@@ -11,6 +13,9 @@ import io.granary.modules.search.text.TextIndex;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.ValueCheck;
+import io.granary.slots.command.ValueKind;
+import io.granary.slots.hash.HashKind;
 import io.granary.slots.hash.HashValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -29,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +87,9 @@ public final class KeyReader {
         return new KeyReader(new KeysOfSlot(store, ""), false);
     }
 
-    /** Opens a key. Returns false if it does not exist or has another type. The key must not change while it is read. */
+    /** Opens a key. Returns false if it is missing, damaged or of another type. The key must not change while it is read. */
     public boolean open(String key, long atMs) {
-        return open(find(key), atMs);
+        return open(find(key), atMs) && !store.notes().isDamaged(record);
     }
 
     /** As the other method, for a name outside the heap, and also for a key that has expired but still exists. */
@@ -107,9 +113,10 @@ public final class KeyReader {
         }
         if (json) {
             document = JsonValue.document(store, record, trees);
-        } else {
-            hash = new HashValue(store, record, NO_HASH, trees);
+            // a slot move brings a large document in parts
+            return FormCheck.isComplete(document);
         }
+        hash = new HashValue(store, record, NO_HASH, trees);
         return true;
     }
 
@@ -121,6 +128,24 @@ public final class KeyReader {
         MemorySegment.copy(key.getBytes(StandardCharsets.ISO_8859_1), 0, name, Layouts.BYTE, 0, key.length());
         store = keys.storeOf(name, key.length());
         return store.find(name, 0, key.length());
+    }
+
+    /** Checks a key after a fault, and marks it if its value is damaged. Returns true in this case. */
+    boolean marksDamage(String key) {
+        return open(find(key), 0) && ValueCheck.marksDamage(kind(), store, record);
+    }
+
+    private ValueKind kind() {
+        return json ? new JsonKind() : new HashKind();
+    }
+
+    /** Reads from the open key. If its value turns out to be damaged, the search gets an error that names it. */
+    private <T extends @Nullable Object> T guarded(Supplier<T> read) {
+        try {
+            return read.get();
+        } catch (RuntimeException fault) {
+            throw ValueCheck.explained(fault, kind(), store, record);
+        }
     }
 
     /** The time when the key or a field that was read expires, or {@link #NEVER}. */
@@ -150,6 +175,10 @@ public final class KeyReader {
 
     /** The value of a field; null if it is missing. Of several matches of a path, the first counts. */
     public @Nullable Value value(Source source) {
+        return guarded(() -> readValue(source));
+    }
+
+    private @Nullable Value readValue(Source source) {
         if (source.path() == null) {
             PackedElement element = field(source);
             return element == null ? null : Value.of(latin(element));
@@ -182,6 +211,10 @@ public final class KeyReader {
 
     /** All matches of a path; null if there is none. */
     public @Nullable Value matches(Source source) {
+        return guarded(() -> readMatches(source));
+    }
+
+    private @Nullable Value readMatches(Source source) {
         if (document == null || source.path() == null) {
             return value(source);
         }
@@ -200,6 +233,10 @@ public final class KeyReader {
 
     /** Writes all fields but some as names and values, without a copy on the heap. Returns their number. */
     public int reply(ReplyWriter reply, Predicate<String> leavesOut) {
+        return guarded(() -> writeFields(reply, leavesOut));
+    }
+
+    private int writeFields(ReplyWriter reply, Predicate<String> leavesOut) {
         int[] count = new int[1];
         if (document != null) {
             Document whole = document;
@@ -224,6 +261,10 @@ public final class KeyReader {
 
     /** All fields of the hash, or the document as {@code $}. */
     public Map<String, Value> all() {
+        return guarded(this::readAll);
+    }
+
+    private Map<String, Value> readAll() {
         Map<String, Value> fields = new LinkedHashMap<>();
         if (document != null) {
             fields.put("$", Value.of(asJson(document, 0)));

@@ -9,6 +9,7 @@ import io.granary.modules.search.storage.Scores;
 import io.granary.modules.search.text.LongDocument;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.HashMap;
 import java.util.List;
@@ -95,6 +96,24 @@ final class KeyUpdates {
      *     has changed
      */
     boolean updateInSteps(String key, long nowMs) {
+        try {
+            return step(key, nowMs);
+        } catch (RuntimeException fault) {
+            leaveOutDamaged(key, fault);
+            return true;
+        }
+    }
+
+    /** Removes the document of a key if its value is damaged. Otherwise throws the fault again. */
+    private void leaveOutDamaged(String key, RuntimeException fault) {
+        if (ValueCheck.isOfAllocator(fault) || !reader.marksDamage(key)) {
+            throw fault;
+        }
+        startAgain();
+        remove(key);
+    }
+
+    private boolean step(String key, long nowMs) {
         LongDocument texts = longTexts != null && key.equals(longKey) ? longTexts : null;
         if (texts != null && !addLongTexts(key, texts)) {
             return false;
@@ -168,8 +187,13 @@ final class KeyUpdates {
     /** Reads the numbers of a key again, if nothing else has changed. Returns false if the key must be read in full. */
     boolean updateNumbers(String key, long nowMs) {
         int known = documents.find(key);
-        return known >= 0 && former == null && documents.hash(known) != DocumentTable.NO_HASH && reader.open(key, nowMs)
-                && fields.updateNumbers(known, reader);
+        try {
+            return known >= 0 && former == null && documents.hash(known) != DocumentTable.NO_HASH && reader.open(key, nowMs)
+                    && fields.updateNumbers(known, reader);
+        } catch (RuntimeException fault) {
+            leaveOutDamaged(key, fault);
+            return true;
+        }
     }
 
     /** Takes a step. Returns whether all words have the document. */

@@ -1,6 +1,7 @@
 package io.granary.node.features.compare;
 
 import io.granary.modules.DataTypes;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.hyperloglog.HyperLogLog;
@@ -59,8 +60,16 @@ final class KeyDigest implements ValueDigest {
             // A copy may have another form, and lack the result that PFCOUNT caches. No plain string has an unordered element.
             unordered(MemorySegment.ofArray(registers), 0, registers.length);
         } else {
-            kind.digest(store, record, this);
-            kind.digestRest(store, record, this);
+            try {
+                kind.digest(store, record, this);
+                kind.digestRest(store, record, this);
+            } catch (RuntimeException fault) {
+                if (!ValueCheck.marksDamage(kind, store, record)) {
+                    throw fault;
+                }
+                element = 0;
+                return "damaged";
+            }
         }
         return Long.toHexString(mix(inOrder, inAnyOrder));
     }

@@ -158,7 +158,7 @@ public final class FlushUndo implements NodeFeature {
         if (!isRunning() && !closed) {
             KeyReturn begun = new KeyReturn(
                     keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved,
-                    services.clock());
+                    services.clock(), services.faults());
             latest = begun;
             thread = threads.unstarted("undo", () -> run(begun));
             thread.start();

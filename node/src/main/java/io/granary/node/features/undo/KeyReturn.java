@@ -2,14 +2,18 @@ package io.granary.node.features.undo;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.Faults;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Deadline;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.ValueCheck;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.DetachedTable;
 import io.granary.slots.keyspace.FlushedKeys;
 import io.granary.slots.keyspace.HeldLongException;
@@ -50,6 +54,7 @@ final class KeyReturn {
     private final ReturnedIndexes indexes;
     private final boolean alsoMoved;
     private final Clock clock;
+    private final Faults faults;
     private final long begunMs;
     private volatile boolean running = true;
     private volatile boolean stopped;
@@ -64,7 +69,7 @@ final class KeyReturn {
      */
     KeyReturn(
             Keyspace keyspace, Supplier<@Nullable ClusterView> view, Command<NodeCall> restore, ReturnedIndexes indexes, boolean alsoMoved,
-            Clock clock) {
+            Clock clock, Faults faults) {
         this.keyspace = keyspace;
         this.flushed = keyspace.flushed();
         this.view = view;
@@ -72,6 +77,7 @@ final class KeyReturn {
         this.indexes = indexes;
         this.alsoMoved = alsoMoved;
         this.clock = clock;
+        this.faults = faults;
         begunMs = clock.unixMs();
     }
 
@@ -212,7 +218,9 @@ final class KeyReturn {
             if (record == SlotStore.NONE) {
                 return;
             }
-            if (!isExpired(table.store(), record)) {
+            if (isDamaged(table.store(), record)) {
+                faults.leftOut("UNDO", DamagedKeys.shown(table.store(), record));
+            } else if (!isExpired(table.store(), record)) {
                 if (needsEviction(table.store(), record, commands)) {
                     stop("the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group");
                     return;
@@ -251,12 +259,17 @@ final class KeyReturn {
             lock.lock();
             try {
                 long bytes = 0;
-                for (int i = 0; i < records.size() && bytes < BYTES_UNDER_ONE_LOCK; i++) {
+                for (int i = 0; i < records.size() && bytes < BYTES_UNDER_ONE_LOCK && !isDamaged(store, records.get(i)); i++) {
                     requests.add(arguments(store, records.get(i), arena));
                     bytes += requests.getLast().stream().mapToLong(MemorySegment::byteSize).sum();
                 }
             } finally {
                 lock.unlock();
+            }
+            if (requests.isEmpty()) {
+                faults.leftOut("UNDO", DamagedKeys.shown(store, records.getFirst()));
+                table.freeFirst();
+                return "";
             }
             List<String> refusals = moved.send(owner, keyspace.numbers().forClients(store.database()), requests);
             for (int i = 0; i < refusals.size(); i++) {
@@ -275,6 +288,10 @@ final class KeyReturn {
     }
 
     // ---- both
+
+    private static boolean isDamaged(SlotStore store, long record) {
+        return !ValueCheck.isIntact(DataTypes.KINDS.of(store, record), store, record);
+    }
 
     private boolean isExpired(SlotStore store, long record) {
         long expiryMs = store.expiry(record);

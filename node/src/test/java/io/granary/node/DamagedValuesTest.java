@@ -1,0 +1,256 @@
+package io.granary.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.TestNode;
+import io.granary.resp.CliText;
+import io.granary.slots.Slot;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.tree.Miscount;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A damaged value costs its key. The tests overwrite a byte in the memory of a node, as a fault in a write would. */
+class DamagedValuesTest {
+
+    private static final String KEY = "spoiled";
+    private static final String NAMED = "\"spoiled\" in database 0";
+    private static final String ERROR = "ERR the value of the key \"spoiled\" is damaged. Remove it with DEL or SET";
+    /** A text in each value. The byte before it tells its length. */
+    private static final String TEXT = "needle";
+
+    /** In {@code fill}, # stands for {@link #TEXT}, or for a number. */
+    private enum Sample {
+        DOCUMENT(1, "JSON.MERGE spoiled $ {\"a\":1,\"#\":[1]}", "JSON.GET spoiled", "JSON.ARRAPPEND spoiled $..* 1"),
+        LARGE_DOCUMENT(1500, DOCUMENT),
+        HASH(1, "HSET spoiled # value", "HGETALL spoiled", "HSET spoiled a b"),
+        SET(1, "SADD spoiled #", "SMEMBERS spoiled", "SUNIONSTORE union spoiled"),
+        SORTED_SET(1, "ZADD spoiled 1 #", "ZRANGE spoiled 0 -1", "ZPOPMIN spoiled"),
+        LIST(1, "RPUSH spoiled # value", "LRANGE spoiled 0 -1", "LPOP spoiled"),
+        LARGE_LIST(1500, LIST),
+        STREAM(300, "XADD spoiled * field #", "XRANGE spoiled - +", "XADD spoiled * a b");
+
+        final int count;
+        final String fill;
+        final String read;
+        final String write;
+
+        Sample(int count, Sample small) {
+            this(count, small.fill, small.read, small.write);
+        }
+
+        Sample(int count, String fill, String read, String write) {
+            this.count = count;
+            this.fill = fill;
+            this.read = read;
+            this.write = write;
+        }
+    }
+
+    private static TestNode start(String... directives) {
+        return TestNode.startExpiring(Stream.concat(Stream.of("--save", "", "--repl-diskless-sync-delay", "0"), Stream.of(directives))
+                .toArray(String[]::new));
+    }
+
+    private static String ask(Connection client, String line) {
+        return client.cli(line.split(" ", -1));
+    }
+
+    private static String problems(Connection client) {
+        return ask(client, "PROBLEMS").replace("\\", "");
+    }
+
+    private static void fill(Connection client, Sample sample) {
+        client.askAll(IntStream.range(0, sample.count).mapToObj(i -> sample.fill.replace("#", i == sample.count / 2 ? TEXT : "e" + i))
+                .map(line -> Stream.of(line.split(" ")).map(word -> word.getBytes(StandardCharsets.US_ASCII)).toList()).toList());
+    }
+
+    private static void change(TestNode node, ObjLongConsumer<SlotStore> change) {
+        Keyspace keyspace = node.node().keyspace();
+        byte[] key = KEY.getBytes(StandardCharsets.US_ASCII);
+        keyspace.lockAll();
+        try {
+            SlotStore store = keyspace.store(0, keyspace.clustered() ? Slot.of(key) : 0);
+            change.accept(store, store.find(key));
+        } finally {
+            keyspace.unlockAll();
+        }
+    }
+
+    /** Visits the offset of {@link #TEXT} in the value. */
+    private static void atText(SlotStore store, long record, LongConsumer visitor) {
+        LongConsumer inCell = cell -> {
+            byte[] bytes = store.memory().asSlice(cell, store.heap().capacity(cell)).toArray(ValueLayout.JAVA_BYTE);
+            int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(TEXT);
+            if (at >= 0) {
+                visitor.accept(cell + at);
+            }
+        };
+        if (store.isLarge(record)) {
+            store.newTrees().forEachLeaf(store, store.head(record), (_, leaf) -> inCell.accept(leaf));
+        } else {
+            inCell.accept(record);
+        }
+    }
+
+    private static void spoil(TestNode node) {
+        change(node, (store, record) -> atText(store, record, at ->
+                store.memory().set(ValueLayout.JAVA_BYTE, at - 1, (byte) (store.type(record) == ValueType.JSON.code ? 0xB0 : 0xF8))));
+    }
+
+    private static void spoil(TestNode node, Connection client, Sample sample) {
+        fill(client, sample);
+        spoil(node);
+    }
+
+    @Test
+    void aReadGetsAnErrorAndTheKeyIsAProblemUntilItIsRemoved() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            for (Sample sample : Sample.values()) {
+                for (String removal : List.of("DEL spoiled", "SET spoiled new", "RENAME healthy spoiled", "FLUSHALL")) {
+                    fill(client, sample);
+                    ask(client, "COPY spoiled healthy");
+                    spoil(node);
+                    for (String request : List.of(sample.read, sample.read, sample.write, "DUMP spoiled")) {
+                        assertThat(ask(client, request)).as(sample + ": " + request).endsWith(ERROR);
+                    }
+                    assertThat(problems(client)).contains("damaged-value", NAMED);
+                    assertThat(ask(client, removal)).doesNotContain("error");
+                    assertThat(problems(client)).as(sample + ": " + removal).doesNotContain("damaged-value");
+                    ask(client, "DEL spoiled healthy");
+                }
+            }
+        }
+    }
+
+    @Test
+    void transactionsScriptsAndOtherReadersGoOn() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            spoil(node, client, Sample.DOCUMENT);
+            Stream.of("MULTI", "INCR n", "JSON.GET spoiled", "INCR n").forEach(line -> ask(client, line));
+            assertThat(ask(client, "EXEC")).containsSubsequence("(integer) 1", ERROR, "(integer) 2");
+            for (String request : List.of("EVAL redis.call('INCR','n')redis.call('JSON.GET','spoiled') 0", "DEBUG DIGEST",
+                    "JSON.MGET missing spoiled $", Sample.DOCUMENT.write)) {
+                assertThat(ask(client, "JSON.SET spoiled $ {}")).isEqualTo("OK");
+                spoil(node, client, Sample.DOCUMENT);
+                assertThat(ask(client, request)).as(request).contains(ERROR);
+            }
+            ask(client, "RENAME spoiled aside");
+            assertThat(problems(client)).contains("\"aside\"").doesNotContain(NAMED);
+            assertThat(ask(client, "INCR n")).isEqualTo("(integer) 4");
+        }
+    }
+
+    @Test
+    void aSearchNamesTheKeyAndAnIndexLeavesItOut() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            ask(client, "FT.CREATE early ON JSON SCHEMA $.a AS a NUMERIC");
+            ask(client, "JSON.SET healthy $ {\"a\":1}");
+            fill(client, Sample.DOCUMENT);
+            assertThat(ask(client, "FT.SEARCH early *")).contains(KEY, "healthy");
+            spoil(node);
+            assertThat(ask(client, "FT.SEARCH early *")).contains(ERROR);
+            assertThat(ask(client, "FT.SEARCH early *")).contains("healthy");
+
+            ask(client, "DEL spoiled");
+            spoil(node, client, Sample.HASH);
+            ask(client, "HSET other a 1");
+            ask(client, "FT.CREATE late SCHEMA a NUMERIC");
+            await().untilAsserted(() -> assertThat(problems(client)).contains(NAMED));
+            await().untilAsserted(() -> assertThat(ask(client, "FT.SEARCH late *")).contains("other").doesNotContain(KEY));
+        }
+    }
+
+    @Test
+    void theExpiryOfFieldsPassesTheValueAndThatOfTheKeyRemovesIt() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            ask(client, "DEBUG SET-ACTIVE-EXPIRE 0");
+            fill(client, Sample.HASH);
+            ask(client, "HPEXPIRE spoiled 1 FIELDS 1 needle");
+            spoil(node);
+            ask(client, "DEBUG SET-ACTIVE-EXPIRE 1");
+            await().untilAsserted(() -> assertThat(problems(client)).contains(NAMED));
+            ask(client, "PEXPIRE spoiled 1");
+            await().untilAsserted(() -> assertThat(problems(client)).doesNotContain(NAMED));
+        }
+    }
+
+    @Test
+    void aSaveFinishesAndNamesTheKeyThatItLeavesOut() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            ask(client, "MSET a 1 b 2 c 3");
+            for (Sample sample : Sample.values()) {
+                spoil(node, client, sample);
+                assertSavedWithoutTheKey(node, client);
+            }
+            IntStream.range(0, 1000).forEach(i -> ask(client, "HSET spoiled field" + i + " value"));
+            change(node, (store, record) -> Miscount.addElement(store.newTrees().head(store.head(record))));
+            assertSavedWithoutTheKey(node, client);
+        }
+    }
+
+    private static void assertSavedWithoutTheKey(TestNode node, Connection client) {
+        int logged = node.log().length();
+        assertThat(ask(client, "SAVE")).isEqualTo("OK");
+        assertThat(problems(client)).contains(NAMED);
+        assertThat(ask(client, "DEBUG RELOAD")).isEqualTo("OK");
+        assertThat(node.log().substring(logged)).contains("A snapshot leaves out the key " + NAMED, "The RDB lacks the key " + NAMED);
+        assertThat(ask(client, "DBSIZE")).isEqualTo("(integer) 3");
+        assertThat(problems(client)).doesNotContain(NAMED);
+    }
+
+    @Test
+    @Tag("system")
+    void aFullSyncARewriteAndMigrateBringAllOtherKeys() {
+        try (TestNode node = start("--aof-use-rdb-preamble", "no"); Connection client = node.connect();
+                TestNode other = start(); Connection atOther = other.connect()) {
+            spoil(node, client, Sample.LARGE_DOCUMENT);
+            ask(client, "MSET a 1 b 2 c 3");
+            assertThat(ask(client, "MIGRATE 127.0.0.1 " + other.port() + "  0 60000 KEYS spoiled a")).contains(ERROR);
+            assertThat(ask(atOther, "KEYS *")).isEqualTo("1) \"a\"");
+
+            ask(atOther, "REPLICAOF 127.0.0.1 " + node.port());
+            await().untilAsserted(() -> assertThat(ask(atOther, "DBSIZE")).isEqualTo("(integer) 2"));
+            assertThat(other.log()).contains("The RDB lacks the key " + NAMED);
+
+            ask(client, "CONFIG SET appendonly yes");
+            await().untilAsserted(() -> assertThat(node.log()).contains("AOF rewrite finished successfully"));
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void aSlotMoveNamesTheKeyAndSucceedsWithoutIt() {
+        try (TestNode source = start("--cluster-enabled", "yes"); Connection client = source.connect();
+                TestNode target = start("--cluster-enabled", "yes"); Connection atTarget = target.connect()) {
+            ask(client, "CLUSTER ADDSLOTSRANGE 0 16383");
+            ask(client, "CLUSTER MEET 127.0.0.1 " + target.port());
+            String id = atTarget.ask("CLUSTER", "MYID").text();
+            await().until(() -> ask(client, "CLUSTER NODES").contains(id) && ask(atTarget, "CLUSTER INFO").contains("cluster_state:ok")
+                    && ask(client, "SET {spoiled}other 1").equals("OK"));
+            String move = "CLUSTER MIGRATESLOTS SLOTSRANGE %1$s %1$s NODE %2$s".formatted(client.ask("CLUSTER", "KEYSLOT", KEY).text(), id);
+            for (Sample sample : List.of(Sample.DOCUMENT, Sample.LARGE_LIST)) {
+                spoil(source, client, sample);
+                int logged = source.log().length();
+                await().untilAsserted(() -> assertThat(ask(client, move)).isEqualTo("OK"));
+                await().untilAsserted(() -> assertThat(source.log().substring(logged)).contains("\"spoiled\" is damaged"));
+                await().until(() -> atTarget.ask("CLUSTER", "GETSLOTMIGRATIONS").items().stream()
+                        .allMatch(job -> CliText.of(job).contains("\"failed\"")));
+                assertThat(ask(client, "DEL spoiled")).isEqualTo("(integer) 1");
+            }
+            await().untilAsserted(() -> assertThat(ask(client, move)).isEqualTo("OK"));
+            await().untilAsserted(() -> assertThat(ask(atTarget, "GET {spoiled}other")).isEqualTo("\"1\""));
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.granary.node.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.granary.node.kit.TestNode;
+import io.granary.persistence.rdb.Crc64;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.memory.Layouts;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts from files with a right checksum and damaged values. */
+class SpoiledFilesTest {
+
+    @TempDir
+    private Path folder;
+
+    private TestNode start(String... directives) {
+        return TestNode.start(Stream.concat(Stream.of("--dir", folder.toString(), "--save", ""), Stream.of(directives))
+                .toArray(String[]::new));
+    }
+
+    private static String ask(Connection client, String line) {
+        return client.cli(line.split(" "));
+    }
+
+    @Test
+    void aStartNamesTheKeyAndTheWayToLoadTheRest() throws IOException {
+        try (TestNode node = start("--rdbcompression", "no"); Connection client = node.connect()) {
+            IntStream.range(0, 50).forEach(i -> ask(client, "SET healthy" + i + " value"));
+            ask(client, "JSON.SET document $ [\"before\"]");
+            ask(client, "HSET hash twin1 a twin2 b");
+            ask(client, "RPUSH list needle");
+            ask(client, "XADD stream 1 field needle");
+            ask(client, "XADD counted 1 marked value");
+            String members = IntStream.range(0, 200).mapToObj(i -> " 1.5 " + "m".repeat(1000) + i).collect(Collectors.joining());
+            ask(client, "SADD large twin1 twin2" + members);
+            ask(client, "ZADD scored" + members);
+            ask(client, "SAVE");
+        }
+        Path file = folder.resolve("dump.rdb");
+        byte[] spoiled = Files.readString(file, StandardCharsets.ISO_8859_1).replace("before\"]", "before\"}").replace("twin2", "twin1")
+                .replace("\u0086needle", "\u00f8needle").replace("\1\1\u0086marked", "\2\1\u0086marked")
+                .replace("m7\0\0\0\0\0\0\u00f8?", "m7\0\0\0\0\0\0\u00f8\177").getBytes(StandardCharsets.ISO_8859_1);
+        Files.write(file, spoiled);
+        assertThatThrownBy(() -> start("--skip-damaged-values", "yes")).hasMessageContaining("the checksum is wrong");
+
+        int summed = spoiled.length - Long.BYTES;
+        ByteBuffer.wrap(spoiled).order(ByteOrder.LITTLE_ENDIAN).putLong(summed, Crc64.update(0, Layouts.nativeCopy(spoiled), 0, summed));
+        Files.write(file, spoiled);
+        assertThatThrownBy(this::start).hasMessageContainingAll("7 values are damaged", "the key \"", "--skip-damaged-values yes");
+        try (TestNode node = start("--skip-damaged-values", "yes"); Connection client = node.connect()) {
+            assertThat(ask(client, "DBSIZE")).isEqualTo("(integer) 50");
+            for (String key : List.of("document", "hash", "list", "stream", "counted", "large", "scored")) {
+                assertThat(node.log()).contains("Cannot load the key \"" + key + "\" in database 0");
+            }
+            assertThat(ask(client, "SAVE")).isEqualTo("OK");
+        }
+        assertThat(folder.resolve("dump.rdb.damaged")).hasBinaryContent(spoiled);
+    }
+}
