@@ -1,15 +1,20 @@
 package io.granary.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
 import io.granary.resp.CliText;
 import io.granary.slots.Slot;
+import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.memory.Heap;
+import io.granary.slots.memory.MemoryOptions;
+import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.tree.Miscount;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -30,16 +35,16 @@ class DamagedValuesTest {
     /** A text in each value. The byte before it tells its length. */
     private static final String TEXT = "needle";
 
-    /** In {@code fill}, # stands for {@link #TEXT}, or for a number. */
+    /** In {@code fill}, # stands for {@link #TEXT}, or for a long text. */
     private enum Sample {
         DOCUMENT(1, "JSON.MERGE spoiled $ {\"a\":1,\"#\":[1]}", "JSON.GET spoiled", "JSON.ARRAPPEND spoiled $..* 1"),
-        LARGE_DOCUMENT(1500, DOCUMENT),
+        LARGE_DOCUMENT(20, DOCUMENT),
         HASH(1, "HSET spoiled # value", "HGETALL spoiled", "HSET spoiled a b"),
         SET(1, "SADD spoiled #", "SMEMBERS spoiled", "SUNIONSTORE union spoiled"),
-        SORTED_SET(1, "ZADD spoiled 1 #", "ZRANGE spoiled 0 -1", "ZPOPMIN spoiled"),
+        SORTED_SET(1, "ZADD spoiled 1 #", "ZRANGE spoiled 0 -1 WITHSCORES", "ZPOPMIN spoiled"),
         LIST(1, "RPUSH spoiled # value", "LRANGE spoiled 0 -1", "LPOP spoiled"),
-        LARGE_LIST(1500, LIST),
-        STREAM(300, "XADD spoiled * field #", "XRANGE spoiled - +", "XADD spoiled * a b");
+        LARGE_LIST(20, LIST),
+        STREAM(20, "XADD spoiled * field #", "XRANGE spoiled - +", "XADD spoiled * a b");
 
         final int count;
         final String fill;
@@ -72,7 +77,8 @@ class DamagedValuesTest {
     }
 
     private static void fill(Connection client, Sample sample) {
-        client.askAll(IntStream.range(0, sample.count).mapToObj(i -> sample.fill.replace("#", i == sample.count / 2 ? TEXT : "e" + i))
+        client.askAll(IntStream.range(0, sample.count)
+                .mapToObj(i -> sample.fill.replace("#", i == sample.count / 2 ? TEXT : "e".repeat(600) + i))
                 .map(line -> Stream.of(line.split(" ")).map(word -> word.getBytes(StandardCharsets.US_ASCII)).toList()).toList());
     }
 
@@ -194,7 +200,7 @@ class DamagedValuesTest {
                 spoil(node, client, sample);
                 assertSavedWithoutTheKey(node, client);
             }
-            IntStream.range(0, 1000).forEach(i -> ask(client, "HSET spoiled field" + i + " value"));
+            IntStream.range(0, 20).forEach(i -> ask(client, "HSET spoiled field" + i + " " + "v".repeat(600)));
             change(node, (store, record) -> Miscount.addElement(store.newTrees().head(store.head(record))));
             assertSavedWithoutTheKey(node, client);
         }
@@ -226,6 +232,14 @@ class DamagedValuesTest {
 
             ask(client, "CONFIG SET appendonly yes");
             await().untilAsserted(() -> assertThat(node.log()).contains("AOF rewrite finished successfully"));
+        }
+    }
+
+    @Test
+    void aFaultOfTheAllocatorIsNotTakenForDamage() {
+        try (NativeMemory memory = NativeMemory.reserve(1L << 26, MemoryOptions.TEST)) {
+            assertThatThrownBy(() -> new Heap(memory).free(-1L << 40)).isInstanceOfSatisfying(RuntimeException.class,
+                    fault -> assertThat(ValueCheck.isOfAllocator(fault)).isTrue());
         }
     }
 

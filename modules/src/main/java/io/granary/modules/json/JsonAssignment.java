@@ -1,6 +1,7 @@
 package io.granary.modules.json;
 
 import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.path.JsonPath;
 import io.granary.modules.json.path.Matches;
@@ -10,6 +11,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.NativeBytes;
+import java.lang.foreign.MemorySegment;
 
 /**
  * A new value for a path: the whole document, the values that the path selects, or a new member. The constructor finds the place and
@@ -23,6 +25,7 @@ final class JsonAssignment {
     private static final CommandException NOT_AT_ROOT = new CommandException("ERR new objects must be created at the root");
     private static final CommandException NOT_DEFINITE = new CommandException("Err wrong static path");
     private static final CommandException NO_SUCH_INDEX = new CommandException("ERR array index out of range");
+    private static final CommandException NOT_UTF_8 = new CommandException("Couldn't parse as UTF-8 string");
 
     private enum Place { NONE, DOCUMENT, VALUES, MEMBER }
 
@@ -106,6 +109,10 @@ final class JsonAssignment {
         if (matches.isEmpty() || document.type(matches.value(0)) != JsonType.OBJECT
                 || document.member(matches.value(0), last) >= 0) {
             return false;
+        }
+        // No file with such a name can be loaded. Earlier releases have accepted and replicated it.
+        if (!call.settings().streamed() && !DocumentBuilder.isText(MemorySegment.ofArray(last), 0, last.length)) {
+            throw NOT_UTF_8;
         }
         JsonEdit.requireDepth(matches.depth(0) + 1, value.depth());
         requireLength(document.length() + last.length + value.bytes().length());

@@ -21,14 +21,19 @@ public final class ValuePayload {
      * @param pack whether long strings are packed ({@code rdbcompression})
      */
     public static MemorySegment of(SlotStore store, long record, boolean pack, Arena arena) {
+        return of(DumpPayload.Receiver.USUAL, store, record, pack, arena);
+    }
+
+    /** As the other method, for a certain server. */
+    public static MemorySegment of(DumpPayload.Receiver receiver, SlotStore store, long record, boolean pack, Arena arena) {
         if (store.isLarge(record)) {
             Trees trees = store.newTrees();
             try (PackedParts parts = new PackedParts(DataTypes.KINDS, trees)) {
-                return DumpPayload.of(ValueType.of(store.type(record)), trees.head(store.head(record)),
+                return DumpPayload.of(receiver, ValueType.of(store.type(record)), trees.head(store.head(record)),
                         visitor -> parts.forEach(store, record, visitor), pack, arena);
             }
         }
-        return DumpPayload.of(ValueType.of(store.type(record)), Encoding.of(store.encoding(record)),
+        return DumpPayload.of(receiver, ValueType.of(store.type(record)), Encoding.of(store.encoding(record)),
                 store.memory(), store.valueOffset(record), store.valueLength(record), pack, arena);
     }
 }

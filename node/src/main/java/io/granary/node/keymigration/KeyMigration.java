@@ -6,13 +6,18 @@ import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.ConfirmedReads;
+import io.granary.persistence.rdb.DumpPayload;
+import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.resp.RequestEncoder;
 import io.granary.resp.RequestWriter;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Errors;
 import io.granary.slots.command.ValueCheck;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.packed.ListpackDialect;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -62,6 +67,8 @@ final class KeyMigration {
     private TargetConnection target;
     private boolean mayReconnect = true;
     private boolean removedSome;
+    /** Few values depend on it, so the target is asked only for the first of them. */
+    private DumpPayload.Receiver receiver = DumpPayload.Receiver.UNKNOWN;
     /** Whether the first piece was sent twice. The first attempt may have arrived. */
     private boolean resent;
     /** Whether the target may have keys that are still here. */
@@ -261,12 +268,21 @@ final class KeyMigration {
                     unsent = TransferException.of(ValueCheck.error(store, record));
                     return 0;
                 }
-                payload = ValuePayload.of(store, record, services.packs().value(), arena);
+                payload = ValuePayload.of(receiver, store, record, services.packs().value(), arena);
             } finally {
                 lock.unlock();
             }
             send(key, ttlMs, payload);
             return payload.byteSize();
+        } catch (UnknownDialectException _) {
+            String version = TargetFacts.version(services, transfer);
+            if (version == null) {
+                unsent = TransferException.of(Errors.err("the key " + DamagedKeys.shown(MemorySegment.ofArray(key), 0, key.length) + " "
+                        + UnknownDialectException.REASON + ". Allow INFO at the target"));
+                return 0;
+            }
+            receiver = new DumpPayload.Receiver(ListpackDialect.ofServer(version), false);
+            return send(key);
         }
     }
 

@@ -70,7 +70,7 @@ public final class Transfers implements AutoCloseable {
             if (any) {
                 migrate(selected);
             }
-            if (!others.isEmpty() && TargetMembership.of(services, selected)) {
+            if (!others.isEmpty() && TargetFacts.isMember(services, selected)) {
                 any = true;
                 for (Transfer other : others) {
                     migrate(other);

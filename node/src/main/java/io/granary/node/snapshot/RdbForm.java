@@ -2,6 +2,8 @@ package io.granary.node.snapshot;
 
 import io.granary.persistence.rdb.RdbWriter;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.packed.ListpackDialect;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The format of a snapshot.
@@ -15,9 +17,11 @@ import io.granary.slots.command.FeatureLevel;
  * @param standaloneServer the standalone server whose data it contains, in the form of a server without a cluster: its databases have the
  *     numbers that its clients use, and keys have no protection from eviction, which other servers do not know; otherwise
  *     {@link #NO_SERVER}
+ * @param dialect that of the readers; null if it is not known. Then the snapshot fails at a value for which it matters
  */
 public record RdbForm(
-        int version, boolean data, boolean aofBase, boolean commands, FeatureLevel level, int databases, int standaloneServer) {
+        int version, boolean data, boolean aofBase, boolean commands, FeatureLevel level, int databases, int standaloneServer,
+        @Nullable ListpackDialect dialect) {
 
     /** Stands for the data of the whole node. */
     public static final int NO_SERVER = -1;
@@ -27,7 +31,7 @@ public record RdbForm(
     }
 
     public RdbForm(int version, boolean data, boolean aofBase, boolean commands) {
-        this(version, data, aofBase, commands, FeatureLevel.LATEST, Integer.MAX_VALUE, NO_SERVER);
+        this(version, data, aofBase, commands, FeatureLevel.LATEST, Integer.MAX_VALUE, NO_SERVER, ListpackDialect.PADDED);
     }
 
     /** The format of RDB files. */

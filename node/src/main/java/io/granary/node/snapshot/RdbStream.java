@@ -7,6 +7,7 @@ import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.SnapshotWriter;
 import io.granary.persistence.aof.CommandWriter;
 import io.granary.persistence.rdb.RdbWriter;
+import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueCheck;
@@ -151,7 +152,7 @@ public final class RdbStream {
             sink.begin();
             write(atTheCut, sink);
             sink.done();
-        } catch (InterruptedException reason) {
+        } catch (InterruptedException | UnknownDialectException reason) {
             fail(sink, reason);
         } catch (IOException reason) {
             // an interrupt closes the file that is being written, so the exception may come from there
@@ -233,6 +234,7 @@ public final class RdbStream {
             return new CommandWriter(channel);
         }
         RdbWriter rdb = new RdbWriter(channel, form.version(), services.packs(), services.sums());
+        rdb.dialect(form.dialect());
         if (form.level() != FeatureLevel.RELEASE_3) {
             rdb.countProducers();
         }
@@ -394,6 +396,8 @@ public final class RdbStream {
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
+            } catch (UnknownDialectException _) {
+                throw new UnknownDialectException(name(value.database(), value.memory(), value.keyOffset(), value.keyLength()));
             }
         }
     }
@@ -458,10 +462,14 @@ public final class RdbStream {
         delay.pause();
     }
 
+    private String name(int recordDatabase, MemorySegment memory, long key, int keyLength) {
+        return DamagedKeys.shown(memory, key, keyLength) + " in " + services.keyspace().numbers().text(recordDatabase);
+    }
+
     /** Names a key with a damaged value in the snapshot, in the log, and among the problems of the node. */
     private void leaveOut(int recordDatabase, MemorySegment memory, long key, int keyLength) throws IOException {
         Keyspace keyspace = services.keyspace();
-        String name = DamagedKeys.shown(memory, key, keyLength) + " in " + keyspace.numbers().text(recordDatabase);
+        String name = name(recordDatabase, memory, key, keyLength);
         services.faults().leftOut("A snapshot", name);
         writer.leftOut(name);
         int slot = keyspace.numbers().slotOf(recordDatabase, memory, key, keyLength);

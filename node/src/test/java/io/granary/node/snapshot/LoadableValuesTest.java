@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No command makes a value that a snapshot leaves out, or that the loader refuses. The arguments are the extreme ones. */
+@Tag("system")
 @Tag("seeded")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LoadableValuesTest {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.kit.TestNode;
 import io.granary.persistence.rdb.Crc64;
+import io.granary.resp.RequestEncoder;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.memory.Layouts;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -68,5 +70,25 @@ class SpoiledFilesTest {
             assertThat(ask(client, "SAVE")).isEqualTo("OK");
         }
         assertThat(folder.resolve("dump.rdb.damaged")).hasBinaryContent(spoiled);
+    }
+
+    /** With {@code aof-use-rdb-preamble no}, release 0.4.0 has written a damaged document as a RESTORE. */
+    @Test
+    void anAppendOnlyFileNamesTheKeyOfAWriteThatFails() throws IOException {
+        Path files = Files.createDirectory(folder.resolve("appendonlydir"));
+        ByteArrayOutputStream base = new ByteArrayOutputStream();
+        for (String line : List.of("SET before 1", "RESTORE document 0 \7\0\11\0\0\0\0\0\0\0\0\0", "JSON.SET document $.a 1", "SET z 1")) {
+            base.write(RequestEncoder.encode(line.split(" ")));
+        }
+        Files.write(files.resolve("appendonly.aof.1.base.aof"), base.toByteArray());
+        Files.writeString(files.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.base.aof seq 1 type b\n");
+
+        assertThatThrownBy(() -> start("--appendonly", "yes"))
+                .hasMessageContainingAll("RESTORE of the key \"document\"", "--skip-damaged-values yes");
+        try (TestNode node = start("--appendonly", "yes", "--skip-damaged-values", "yes"); Connection client = node.connect()) {
+            assertThat(ask(client, "DBSIZE")).isEqualTo("(integer) 2");
+            assertThat(node.log()).contains("RESTORE of the key \"document\"", "JSON.SET of the key \"document\"");
+        }
+        assertThat(folder.resolve("appendonly.aof.1.base.aof.damaged")).hasBinaryContent(base.toByteArray());
     }
 }

@@ -296,7 +296,8 @@ public final class CommandWriter implements SnapshotWriter {
     public void endLargeValue() throws IOException {
         if (!parts.isEmpty()) {
             try (Arena arena = Arena.ofConfined()) {
-                restore(DumpPayload.of(Objects.requireNonNull(large), Objects.requireNonNull(largeHead), parts::forEach, false, arena));
+                restore(DumpPayload.of(DumpPayload.Receiver.USUAL, Objects.requireNonNull(large), Objects.requireNonNull(largeHead),
+                        parts::forEach, false, arena));
             }
             forgetParts();
         }

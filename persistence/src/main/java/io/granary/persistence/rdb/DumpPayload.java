@@ -2,6 +2,7 @@ package io.granary.persistence.rdb;
 
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
@@ -32,6 +33,24 @@ public final class DumpPayload {
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+    /**
+     * The server that gets a payload.
+     *
+     * @param dialect null if it is not known; then a value may cause an {@link UnknownDialectException}
+     * @param valkey9 whether it is Valkey 9 or later, which has a format of its own for hashes whose fields expire
+     */
+    public record Receiver(@Nullable ListpackDialect dialect, boolean valkey9) {
+
+        /** Each release of Granary, and Redis 7. */
+        public static final Receiver USUAL = new Receiver(ListpackDialect.PADDED, false);
+        public static final Receiver UNKNOWN = new Receiver(null, false);
+
+        /** A server with a name and a version, such as {@code valkey 9.1.0}. */
+        public static Receiver of(String server) {
+            return new Receiver(ListpackDialect.ofServer(server), server.matches("valkey (9|\\d{2,})\\..*"));
+        }
+    }
+
     private DumpPayload() {}
 
     /**
@@ -42,22 +61,19 @@ public final class DumpPayload {
      */
     public static MemorySegment of(
             ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
-        return of(type, VERSION_READ_BY_ALL, encoding, bytes, offset, length, pack, arena);
+        return of(Receiver.USUAL, type, encoding, bytes, offset, length, pack, arena);
     }
 
-    /** As {@link #of}, for Valkey 9 and later, which has a format of its own for hashes whose fields expire. */
-    public static MemorySegment forValkey(
-            ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
-        int version = type == ValueType.HASH ? RdbWriter.VERSION_OF_VALKEY : VERSION_READ_BY_ALL;
-        return of(type, version, encoding, bytes, offset, length, pack, arena);
-    }
-
-    private static MemorySegment of(
-            ValueType type, int version, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
+    /** As the other method, for a certain server. */
+    public static MemorySegment of(
+            Receiver receiver, ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack,
+            Arena arena) {
+        int version = receiver.valkey9 && type == ValueType.HASH ? RdbWriter.VERSION_OF_VALKEY : VERSION_READ_BY_ALL;
         ValueFormat format = ValueFormats.of(type);
         int rdbType = format.rdbType(encoding, version);
         return payload(version == RdbWriter.VERSION_OF_VALKEY ? version : RdbFormat.versionOf(rdbType), out -> {
             out.unsignedByte(rdbType);
+            out.dialect(receiver.dialect);
             format.write(rdbType, encoding, bytes, offset, length, out);
         }, length * 2, pack, arena);
     }
@@ -70,11 +86,12 @@ public final class DumpPayload {
     }
 
     /** As the other method, for a large value. */
-    public static MemorySegment of(ValueType type, ValueHead value, Parts parts, boolean pack, Arena arena) {
+    public static MemorySegment of(Receiver receiver, ValueType type, ValueHead value, Parts parts, boolean pack, Arena arena) {
         ValueFormat format = ValueFormats.of(type);
         int rdbType = format.rdbType(value, VERSION_READ_BY_ALL);
         return payload(RdbFormat.versionOf(rdbType), out -> {
             out.unsignedByte(rdbType);
+            out.dialect(receiver.dialect);
             format.begin(rdbType, value, out);
             parts.forEach(part -> {
                 try {

@@ -49,7 +49,7 @@ final class ListFormat implements ValueFormat {
         } else {
             out.length(1);
             out.length(PACKED_NODE);
-            out.string(bytes, offset, length);
+            out.listpack(bytes, offset, length);
         }
     }
 

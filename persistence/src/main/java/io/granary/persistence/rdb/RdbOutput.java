@@ -1,6 +1,7 @@
 package io.granary.persistence.rdb;
 
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.WritableByteChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes numbers, lengths and strings in the format of an RDB. It collects them in a buffer, and writes the buffer to a
@@ -34,6 +36,7 @@ final class RdbOutput implements AutoCloseable {
     private final boolean sum;
     private final long packedBytesMax;
     private boolean producerCounts;
+    private @Nullable ListpackDialect dialect = ListpackDialect.PADDED;
     private long at;
     private long crc;
     private long written;
@@ -57,6 +60,11 @@ final class RdbOutput implements AutoCloseable {
         this.channel = channel;
         this.sum = sum;
         strings = new StringEncoder(pack);
+    }
+
+    /** Sets the dialect of the reader; null if it is not known. */
+    void dialect(@Nullable ListpackDialect ofReader) {
+        dialect = ofReader;
     }
 
     /** Writes counts behind the producers of streams from now on. */
@@ -124,6 +132,23 @@ final class RdbOutput implements AutoCloseable {
         MemorySegment encoded = large.resize(bound);
         send(encoded, strings.write(bytes, offset, length, encoded, 0));
         large.clear();
+    }
+
+    /** Writes a listpack as a string, in the dialect of the reader. */
+    void listpack(MemorySegment bytes, long offset, long length) throws IOException {
+        if (dialect == ListpackDialect.PADDED) {
+            string(bytes, offset, length);
+            return;
+        }
+        try (NativeBytes shortest = new NativeBytes()) {
+            if (!ListpackDialect.SHORTEST.translate(bytes, offset, length, shortest)) {
+                string(bytes, offset, length);
+            } else if (dialect == null) {
+                throw new UnknownDialectException();
+            } else {
+                string(shortest.segment(), 0, shortest.length());
+            }
+        }
     }
 
     /** Begins a string that is too long for a copy. Nothing else may be written before its last piece. */

@@ -5,6 +5,7 @@ import io.granary.persistence.SnapshotWriter;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
@@ -87,6 +88,11 @@ public final class RdbWriter implements SnapshotWriter {
     @Override
     public void expectExpiringFields() {
         version = Math.max(version, VERSION_OF_EXPIRING_FIELDS);
+    }
+
+    /** Sets the dialect of the reader. With null, a value may cause an {@link UnknownDialectException}. */
+    public void dialect(@Nullable ListpackDialect ofReader) {
+        out.dialect(ofReader);
     }
 
     /** Writes streams with producers as Redis does. The third release of Granary cannot read them. */

@@ -102,7 +102,7 @@ final class StreamFormat implements ValueFormat {
             case NODE -> {
                 out.length(ID_BYTES);
                 elements.writeId(out);
-                elements.writeString(out);
+                elements.writeListpack(out);
             }
             case FACTS -> elements.writeLengths(section.elements, out);
             case GROUP -> {
@@ -168,6 +168,11 @@ final class StreamFormat implements ValueFormat {
         void writeString(RdbOutput out) throws IOException {
             out.string(text.read(bytes, at));
             at = Listpack.next(bytes, at);
+        }
+
+        void writeListpack(RdbOutput out) throws IOException {
+            out.listpack(bytes, Listpack.stringOffset(bytes, at), Listpack.stringLength(bytes, at));
+            skip();
         }
 
         /** Writes the bytes of an ID, the highest first. */

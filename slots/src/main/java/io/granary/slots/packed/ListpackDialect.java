@@ -2,6 +2,8 @@ package io.granary.slots.packed;
 
 import io.granary.resp.Segments;
 import java.lang.foreign.MemorySegment;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The two ways in which servers write the length after an element of 2^14 - 1, 2^21 - 1 or 2^28 - 1 bytes. These are the strings of 16,378,
@@ -15,6 +17,17 @@ public enum ListpackDialect {
 
     private static final int FIRST_BORDER = (1 << 14) - 1;
     private static final int LONG_STRING_HEADER_BYTES = 5;
+    private static final Pattern SERVER = Pattern.compile("(redis|valkey) (\\d{1,3})\\.(\\d{1,3})");
+
+    /** The dialect of a server with a name and a version, such as {@code redis 8.8.0}. */
+    public static ListpackDialect ofServer(String server) {
+        Matcher version = SERVER.matcher(server);
+        if (!version.lookingAt()) {
+            return PADDED;
+        }
+        int number = Integer.parseInt(version.group(2)) * 1000 + Integer.parseInt(version.group(3));
+        return number >= (version.group(1).equals("redis") ? 8_008 : 9_001) ? SHORTEST : PADDED;
+    }
 
     /**
      * Appends a listpack to an empty buffer in this dialect. Returns false, and appends nothing, if no element changes. The listpack may be

@@ -44,8 +44,7 @@ final class Outbox implements AutoCloseable {
     private final Address address;
     private final int database;
     private final boolean granary;
-    /** Whether the node runs Valkey 9 or later. */
-    private final boolean valkey9;
+    private final DumpPayload.Receiver receiver;
     private final PresentKeys present;
     private final Refusals refusals;
     private final MemoryCheck memory;
@@ -67,7 +66,7 @@ final class Outbox implements AutoCloseable {
         address = node.address();
         this.database = database;
         granary = node.isGranary();
-        valkey9 = node.version().matches("valkey (9|\\d{2,})\\..*");
+        receiver = DumpPayload.Receiver.of(node.version());
         this.present = present;
         this.refusals = refusals;
         this.memory = memory;
@@ -120,8 +119,7 @@ final class Outbox implements AutoCloseable {
         if (!granary && value.type() == ValueType.SORTED_SET && encoding.expires()) {
             refusals.withoutExpiries(key);
         }
-        return valkey9 ? DumpPayload.forValkey(value.type(), encoding, content.segment(), 0, content.length(), false, payloads)
-                : DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, payloads);
+        return DumpPayload.of(receiver, value.type(), encoding, content.segment(), 0, content.length(), false, payloads);
     }
 
     private Object[] restore(byte[] key, MemorySegment payload, RdbEntry entry) {

@@ -1,12 +1,18 @@
 package io.granary.tools.files;
 
+import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.persistence.rdb.UnknownDialectException;
+import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -22,7 +28,7 @@ public final class RdbCheck implements RdbVisitor {
     /** The default of {@code databases}. */
     private static final int DATABASES_OF_NODE = 16;
 
-    /** What a node does not load. Modules write some of their data twice. */
+    /** What a node or another server does not load. Modules write some of their data twice. */
     private final Set<String> leftOut = new LinkedHashSet<>();
     private int databases;
     private long keys;
@@ -54,6 +60,21 @@ public final class RdbCheck implements RdbVisitor {
             databases = Math.max(databases, entry.database() + 1);
         }
         expiring += entry.expiryMs() == RdbEntry.NONE ? 0 : 1;
+        if (entry.value().type() == ValueType.STREAM && leftOut.size() < NOTES_MAX) {
+            checkDialect(entry);
+        }
+    }
+
+    /** Granary writes long elements in listpacks only for streams. */
+    private void checkDialect(RdbEntry stream) {
+        NativeBytes value = stream.value().bytes();
+        try (Arena arena = Arena.ofConfined()) {
+            DumpPayload.of(DumpPayload.Receiver.UNKNOWN, ValueType.STREAM, stream.value().form(), value.segment(), 0, value.length(),
+                    false, arena);
+        } catch (UnknownDialectException _) {
+            leftOut.add("the key " + DamagedKeys.shown(stream.key().segment(), 0, stream.key().length()) + " "
+                    + UnknownDialectException.REASON + ", so bring this file to Redis or Valkey only with granary restore");
+        }
     }
 
     @Override

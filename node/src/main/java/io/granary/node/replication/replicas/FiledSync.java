@@ -1,5 +1,6 @@
 package io.granary.node.replication.replicas;
 
+import io.granary.slots.packed.ListpackDialect;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.List;
@@ -11,18 +12,20 @@ import java.util.List;
 final class FiledSync extends FullSync {
 
     private final boolean filtered;
+    private final ListpackDialect dialect;
     private SnapshotFile file;
 
     /** @param filtered whether the snapshot contains no keys */
     FiledSync(Replicas replicas, List<ReplicaLink> links, boolean filtered) {
         super(replicas, links);
         this.filtered = filtered;
+        dialect = links.getFirst().terms().dialect();
     }
 
     /** Adds a replica. Returns false if it is too late, or if the replica needs another snapshot. */
     synchronized boolean join(ReplicaLink link) {
         return !isOver() && filtered == link.terms().filtered() && link.level().includes(level())
-                && link.databases() >= databases() && admit(link);
+                && link.databases() >= databases() && link.terms().dialect() == dialect && admit(link);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.granary.node.replication.ReplicationLog;
 import io.granary.node.snapshot.ChunkSink;
 import io.granary.node.snapshot.TooNewValueException;
 import io.granary.persistence.RdbOrigin;
+import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.slots.command.FeatureLevel;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -132,6 +133,8 @@ abstract class FullSync implements ChunkSink {
         places.clear();
         if (reason instanceof TooNewValueException value) {
             replicas.levels().failedAt(value);
+        } else if (reason instanceof UnknownDialectException value) {
+            replicas.levels().failedAt(value, replicas.nanos());
         } else if (links.stream().allMatch(ReplicaLink::isGone)) {
             replicas.log().notice("The snapshot for replicas was given up: " + reason.getMessage());
         } else {

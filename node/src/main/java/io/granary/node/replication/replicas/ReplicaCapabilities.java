@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.snapshot.RdbForm;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.packed.ListpackDialect;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ final class ReplicaCapabilities {
     private volatile boolean movesSlots;
     private volatile boolean hidesImports;
     private volatile boolean ofValkey9;
+    private volatile @Nullable ListpackDialect dialect = ListpackDialect.PADDED;
     private volatile FeatureLevel level = FeatureLevel.BASE;
     private volatile int databases = 1;
     private volatile long maxMemory;
@@ -78,6 +80,9 @@ final class ReplicaCapabilities {
         keepsData |= name.equalsIgnoreCase("keeps-data");
         hidesImports |= name.equalsIgnoreCase("setslot");
         movesSlots |= hidesImports;
+        if (name.equalsIgnoreCase("rdb-channel-repl")) {
+            dialect = null;
+        }
         if (name.matches(LEVEL + "[0-9]{1,4}")) {
             level = FeatureLevel.of(Integer.parseInt(name.substring(LEVEL.length())));
         }
@@ -107,10 +112,16 @@ final class ReplicaCapabilities {
         String major = text.replaceFirst("\\..*", "");
         int number = major.matches("[0-9]{1,4}") ? Integer.parseInt(major) : 0;
         movesSlots |= number >= SETSLOT_SINCE;
+        dialect = ListpackDialect.ofServer("valkey " + text);
         if (number >= DATABASES_SINCE) {
             databases = Integer.MAX_VALUE;
             ofValkey9 = true;
         }
+    }
+
+    /** Null for Redis from version 8 on, which announces {@code capa rdb-channel-repl}, but not its version. */
+    @Nullable ListpackDialect dialect() {
+        return hidesImports || backup || snapshotOnly ? ListpackDialect.PADDED : dialect;
     }
 
     /** Whether the replica is a Valkey server from version 8 on. Earlier ones do not tell their version. */

@@ -110,6 +110,7 @@ public final class ReplicaCommands {
         boolean backup = terms.snapshotOnly() || terms.backup();
         FeatureLevel level = backup ? FeatureLevel.LATEST : terms.level();
         replicas.levels().requireKnown(level);
+        replicas.levels().requireDialect(terms, replicas.nanos());
         // only the names of Valkey make a library need a level
         if (!terms.isValkey()) {
             librariesCheck.accept(level);

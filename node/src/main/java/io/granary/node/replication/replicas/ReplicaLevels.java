@@ -5,6 +5,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.replication.LogFeatures;
 import io.granary.node.replication.LogFeatures.Reader;
 import io.granary.node.snapshot.TooNewValueException;
+import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.slots.Slot;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.FeatureLevel;
@@ -15,6 +16,7 @@ import io.granary.slots.keyspace.ValueType;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +29,16 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaLevels {
 
     private static final int SHOWN_BYTES_MAX = 64;
+    private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private record Refusal(String reason, long sinceNanos) {}
 
     private final ReplicaLinks links;
     private final LogFeatures features;
     private final Keyspace keyspace;
     private final NodeLog log;
     private volatile @Nullable TooNewValueException obstacle;
+    private volatile @Nullable Refusal ofUnknownDialects;
 
     ReplicaLevels(ReplicaLinks links, LogFeatures features, Keyspace keyspace, NodeLog log) {
         this.links = links;
@@ -82,6 +88,22 @@ final class ReplicaLevels {
         throw new CommandException(String.format(Locale.ROOT,
                 "NOMASTERLINK This master has values that need feature level %d, such as '%s' in database %d. Upgrade the replica",
                 value.level().number(), shown(value.key()), keyspace.numbers().forClients(value.database())));
+    }
+
+    /** A full sync has failed because the form of a value depends on the version of the replica. */
+    void failedAt(UnknownDialectException value, long nowNanos) {
+        String reason = "Redis 8 gets no full sync, because it does not tell its version, and " + value.getMessage()
+                + ". Delete the key, or use granary backup and granary restore";
+        ofUnknownDialects = new Refusal(reason, nowNanos);
+        log.warning(reason);
+    }
+
+    /** Refuses such replicas for a while, with the reason. Only another snapshot can tell whether the element is still there. */
+    void requireDialect(ReplicaCapabilities terms, long nowNanos) {
+        Refusal refusal = ofUnknownDialects;
+        if (refusal != null && terms.dialect() == null && nowNanos - refusal.sinceNanos < REFUSAL_NANOS) {
+            throw new CommandException("NOMASTERLINK " + refusal.reason);
+        }
     }
 
     private boolean isStillThere(TooNewValueException value) {
