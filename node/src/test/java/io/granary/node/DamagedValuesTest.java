@@ -193,6 +193,18 @@ class DamagedValuesTest {
     }
 
     @Test
+    void anUndoBringsAllOtherKeysBack() {
+        try (TestNode node = start(); Connection client = node.connect()) {
+            ask(client, "MSET a 1 b 2 c 3");
+            spoil(node, client, Sample.DOCUMENT);
+            ask(client, "FLUSHALL");
+            assertThat(ask(client, "UNDO FLUSHALL")).isEqualTo("OK");
+            await().untilAsserted(() -> assertThat(node.log()).contains("UNDO leaves out the key \"spoiled\""));
+            await().untilAsserted(() -> assertThat(ask(client, "DBSIZE")).isEqualTo("(integer) 3"));
+        }
+    }
+
+    @Test
     void aSaveFinishesAndNamesTheKeyThatItLeavesOut() {
         try (TestNode node = start(); Connection client = node.connect()) {
             ask(client, "MSET a 1 b 2 c 3");

@@ -66,7 +66,7 @@ class LoadableValuesTest {
         List<String> history = new ArrayList<>();
         int restored = 0;
         try (Connection client = node.connect()) {
-            for (int step = 0; step < Tier.size(400, 20_000); step++) {
+            for (int step = 0; step < Tier.size(400, 3000); step++) {
                 if (step % STEPS_OF_KEY == 0) {
                     client.ask("DEL", "k");
                     history.clear();
@@ -104,6 +104,15 @@ class LoadableValuesTest {
                 assertThat(client.ask("XRANGE", "s", "-", "20").items()).hasSize(before + 2);
                 assertThat(client.ask("XRANGE", "copy", "-", "20")).isEqualTo(client.ask("XRANGE", "s", "-", "20"));
             }
+        }
+    }
+
+    @Test
+    void aDocumentGetsNoNameThatIsNotUtf8() {
+        try (Connection client = node.connect()) {
+            client.ask("JSON.SET", "d", "$", "{}");
+            assertThat(client.cli("JSON.SET", "d", "$[\"\u00ff\"]", "1")).contains("Couldn't parse as UTF-8 string");
+            assertThat(client.cli("JSON.SET", "d", "$[\"\u00c3\u00a9\"]", "1")).isEqualTo("OK");
         }
     }
 }

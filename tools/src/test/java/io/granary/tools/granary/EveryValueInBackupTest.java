@@ -15,6 +15,7 @@ import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,9 +139,15 @@ class EveryValueInBackupTest extends EmbeddedStories {
             }
             fill(cluster.node(0).port(), 0);
             fillHashesWithExpiries(node);
+            node.ask("XADD", "stream:border", "1-1", "field", "x".repeat(16_378), "last", "1");
+            node.ask("HSET", "hash:border", "field", "x".repeat(16_378), "last", "1");
             tell(0, ENTRY);
             String backup = folder.resolve("backup").toString();
             Run.expecting(0, "backup", cluster.node(0).address(), backup);
+            try (Stream<Path> files = Files.list(Path.of(backup))) {
+                String file = files.map(Path::toString).filter(name -> name.endsWith(".rdb")).findFirst().orElseThrow();
+                assertThat(Run.expecting(0, "check-rdb", file).out()).contains("\"stream:border\"").doesNotContain("hash:border");
+            }
             for (OldServer program : types.keySet()) {
                 requireRestored(backup, node, servers.get(program), types.get(program));
             }
