@@ -10,9 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Checks whether clients can use the node: it has loaded its data, its cluster is up, and a replica is in sync with its
- * primary. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve its slots. For the
- * same reason, an owner of slots is ready during its rehearsal.
+ * Checks whether clients can use the node: it has loaded its data, its cluster is up, a replica is in sync with its primary, and no other
+ * site has replaced its data. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve
+ * its slots. For the same reason, an owner of slots is ready during its rehearsal.
  */
 public final class Readiness {
 
@@ -66,7 +66,7 @@ public final class Readiness {
 
     private static boolean makesUnready(Problem problem) {
         return switch (problem.code()) {
-            case HALTED, LOADING, REPLICA_LINK -> true;
+            case HALTED, LOADING, REPLICA_LINK, SITE_CLOSED -> true;
             default -> false;
         };
     }

@@ -37,6 +37,15 @@ public record SiteRole(String state, long epoch, String other, String otherState
         return state.equals("closed");
     }
 
+    /** Why the site neither accepts writes nor gets those of the other site; empty if it does one of these. */
+    public Optional<String> refusal() {
+        return switch (state) {
+            case "closed" -> Optional.of("closed in favour of " + other + ", so its data may be old");
+            case "unconfirmed" -> Optional.of("waits until it knows that " + other + " has not taken over");
+            default -> Optional.empty();
+        };
+    }
+
     /** The same for programs. */
     public Map<String, Object> facts() {
         Map<String, Object> facts = new LinkedHashMap<>();

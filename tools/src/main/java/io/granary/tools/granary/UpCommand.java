@@ -13,6 +13,7 @@ import io.granary.tools.cluster.Lockout;
 import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Reason;
 import io.granary.tools.cluster.SharedPorts;
+import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.Survival;
 import io.granary.tools.cluster.WayIn;
@@ -161,6 +162,7 @@ final class UpCommand implements Callable<Integer> {
         Optional<Survey> settled = formed ? Optional.of(settle(cluster, access, deadline)) : Optional.empty();
         Optional<ClusterPromise> promised = settled.flatMap(ClusterPromise::of);
         Optional<Survival> survival = settled.flatMap(Survival::of);
+        Optional<SiteRole> site = settled.flatMap(SiteRole::of);
         long copied = formed && source != null
                 ? copy.write(Survey.of(cluster.addresses(), access), credentials.access(COPY_MS_MAX),
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
@@ -168,8 +170,11 @@ final class UpCommand implements Callable<Integer> {
         List<Integer> standalonePorts = SharedPorts.of(cluster.addresses().getFirst(), access);
         if (formed) {
             String news = started == 0 ? "all ran already" : started + " started";
+            Optional<String> refusal = site.flatMap(SiteRole::refusal);
             screen.say(String.format(Locale.ROOT, "%s: %d nodes on 127.0.0.1:%d-%d, %s (%.1f s), data in %s",
-                    screen.good("The cluster is ok"), count, first, cluster.lastPort(), news, seconds, shown(data.path())));
+                    refusal.isEmpty() ? screen.good("The cluster is ok") : screen.bad("The cluster refuses writes"),
+                    count, first, cluster.lastPort(), news, seconds, shown(data.path())));
+            refusal.ifPresent(reason -> screen.say("  site      " + reason));
             String password = cluster.openNodes().isEmpty() ? " --askpass" : "";
             if (source != null) {
                 screen.say("  copied    " + Table.counted(copied, "key", "keys") + " from " + source);
@@ -204,6 +209,7 @@ final class UpCommand implements Callable<Integer> {
         }
         promised.ifPresent(known -> facts.put("promise", known.facts()));
         survival.ifPresent(known -> facts.put("survives", known.facts()));
+        site.ifPresent(known -> facts.put("site", known.facts()));
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
     }

@@ -132,6 +132,21 @@ class ClientsOfOldSiteTest extends TwoSites {
         assertOffered(us, ofUs);
     }
 
+    @Simulated
+    void aClosedSiteIsNotReady() {
+        Probes ofEu = new Probes(NodePorts.next(), NodePorts.next());
+        start(new Shape(1, 0), ofEu.directives(), new Shape(1, 0), List.of());
+        granary("follow", eu.address(), us.address(), "--standby");
+        line.cut();
+        granary("take-over", us.address(), "--lost", "--yes");
+        line.heal();
+        soon(() -> assertThat(eu.ask("INFO", "following")).contains("site_state:closed"));
+        assertThat(ofEu.get("/readyz")).contains(" 503 ", "has taken over");
+
+        granary("rejoin", eu.address(), "--surplus", folder.resolve("surplus").toString(), "--yes");
+        assertThat(ofEu.get("/readyz")).contains(" 200 ");
+    }
+
     private record Probes(int sentinel, int metrics) {
 
         List<String> directives() {
