@@ -17,6 +17,8 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -87,11 +89,7 @@ public final class ClusterProblems implements ProblemSource {
                     "serves no client, because it reaches only " + reachable + " of " + view.size() + " primaries").with(silent));
         }
         if (hindrances.behind()) {
-            List<NodeView> awaited = known(view, hindrances.awaited().stream()).toList();
-            report.addForOwnSlots(Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), "has started again, and waits for "
-                            + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
-                            + ", which may have more data")
-                    .with(addresses(awaited.stream().filter(node -> isSilent(node) || !node.linked()))));
+            report.addForOwnSlots(awaiting(known(view, hindrances.awaited().stream()).toList()));
         } else if (reachable > view.size() / 2 && hindrances.confirming()) {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
                     "serves no client before a majority of the primaries has confirmed its slots"));
@@ -103,6 +101,18 @@ public final class ClusterProblems implements ProblemSource {
                     "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
                             : "a majority of the primaries does not renew its write lease")).with(addresses(awaited)));
         }
+    }
+
+    private Problem awaiting(List<NodeView> awaited) {
+        List<String> absent = addresses(awaited.stream().filter(node -> isSilent(node) || !node.linked()));
+        String cause = "has started again, and waits for "
+                + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
+                + ", which may have more data";
+        if (absent.isEmpty() && !awaited.isEmpty() && awaited.stream().allMatch(node -> node.is(NodeFlag.NOFAILOVER))) {
+            return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), cause + ", but cluster-replica-no-failover forbids an election")
+                    .fact("successor", Collections.max(awaited, Comparator.comparingLong(NodeView::offset)).id().hex());
+        }
+        return Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), cause).with(absent);
     }
 
     /** The slots that no node serves. With {@code cluster-require-full-coverage}, they stop the slots of this node, too. */

@@ -5,6 +5,7 @@ import java.util.Locale;
 /**
  * The kinds of problems, each with the usual remedy. Programs and alerts depend on the labels, so a label never changes. Each code has an
  * entry in {@code docs/operating/troubleshooting.md}. Of two problems with one effect, the one that is declared first explains the other.
+ * If a node waits for another one, the remedy names a command that ends the wait, and what this command gives up.
  */
 public enum ProblemCode {
 
@@ -31,19 +32,29 @@ public enum ProblemCode {
     /** No slot has an owner. */
     NO_CLUSTER("Create a cluster, or add the node to one"),
     /** The nodes of the problem are the primaries that do not answer. */
-    NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, let their replicas take over"),
-    /** A primary has started again, and may lack data. The nodes of the problem are the replicas that do not answer. */
-    AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, remove it from the cluster"),
+    NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, "
+            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+    /**
+     * A primary has started again, and may lack data. The nodes of the problem are the replicas that do not answer. If all answer, but none
+     * stands for election, its fact {@code successor} is the ID of the one with the most data.
+     */
+    AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, granary del-node gives up the writes that only it has. "
+            + "If one runs but is not elected, granary failover --force promotes it, and gives up the writes that it lacks"),
     /** The first node of the problem is the failed primary, and the others are its replicas. */
-    SHARD_FAILED("Start the nodes of the shard. If the primary is lost for good, let a replica take over"),
-    SLOTS_UNOWNED("Give the slots an owner"),
-    UNCONFIRMED_SLOTS("Wait some seconds. If it lasts, repair the network between the primaries"),
-    NO_LEASE("Repair the network between the primaries, and check that they can write their nodes.conf"),
+    SHARD_FAILED("Start the nodes of the shard. If they are lost for good, "
+            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+    SLOTS_UNOWNED("Give the slots an owner with granary fix, which deletes no key"),
+    UNCONFIRMED_SLOTS("Wait some seconds. If it lasts, repair the network between the primaries. If some are lost for good, "
+            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
+    NO_LEASE("Repair the network between the primaries, and check that they can write their nodes.conf. "
+            + "If a replica is lost for good, granary del-node gives up the writes that only it has"),
     ARRIVING("Wait some seconds. If it lasts, check the login between the nodes"),
     /** A replica does not replace its failed primary, which is the node of the problem. */
-    NO_ELECTION("Start the primary. If it is lost for good, let a replica take over"),
+    NO_ELECTION("Start the primary. If it is lost for good, granary failover --force promotes a replica, "
+            + "and gives up the writes that it lacks"),
     /** Writes wait for the outcome of a hand-over. The node of the problem is the other end. */
-    HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network"),
+    HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network. If they are lost for good, "
+            + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
     /** The node of the problem is the other end. Its fact {@code direction} is {@code to} or {@code from}. */
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
     /** With a write quorum, the keys that the source still has do not change. */
@@ -63,7 +74,7 @@ public enum ProblemCode {
 
     AOF_FAILED("Make room on its disk; then it continues by itself"),
     SAVE_FAILED("Make room on its disk, and run BGSAVE"),
-    DISK_STALLED("Check the disk of the node. If it stays slow, let a replica take over"),
+    DISK_STALLED("Check the disk of the node. If it stays slow, granary failover replaces a primary, and loses no write"),
     NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
     REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
@@ -78,9 +89,10 @@ public enum ProblemCode {
     // ---- replication ----
 
     /** The nodes of the problem are the replicas that count and do not confirm. */
-    NO_QUORUM("Start the replica, or repair the network to it. If it is lost for good, remove it from the cluster"),
+    NO_QUORUM("Start the replica, or repair the network to it. If it is lost for good, remove it with granary del-node; "
+            + "then writes have one copy less"),
     /** Its fact is {@code in-sync}. */
-    TOO_FEW_REPLICAS("Start or add replicas, or lower min-replicas-to-write"),
+    TOO_FEW_REPLICAS("Start or add replicas, or lower min-replicas-to-write with CONFIG SET; then writes have fewer copies"),
     /** The nodes of the problem are the replicas, none of which counts. */
     ONE_COPY("Start a replica, repair the network to it, or add one. min-replicas-to-write 1 refuses writes with one copy"),
     /** The node of the problem is the primary. Its fact {@code syncing} is 1 during a full sync. */
@@ -117,7 +129,8 @@ public enum ProblemCode {
 
     // ---- a pair of sites. The facts of each problem are "other", the address of the other site, and "epoch" ----
 
-    SITE_UNCONFIRMED("Start the other site, or repair the line. If it has not taken over, run granary following --open"),
+    SITE_UNCONFIRMED("Start the other site, or repair the line. If it has not taken over, run granary following --open. "
+            + "If it has, it will lack the writes that this site then accepts"),
     SITE_CLOSED("Give your applications the address of the other site, and run granary rejoin"),
     /** A planned switch has closed the site. In epoch 0, the pair is being made. */
     SITE_SWITCHING("Wait some seconds. If it lasts, run granary check"),

@@ -70,10 +70,11 @@ final class Advice {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(usual);
             case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(usual);
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(usual);
-            case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(usual);
+            case AWAITS_REPLICA -> causedBy(node, involved).or(() -> promoting(problem)).orElse(usual);
+            case ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(usual);
             case REPLICA_LINK -> forLink(node).orElse(usual);
             case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(usual);
-            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(usual);
+            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).or(this::awaited).orElse(usual);
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
@@ -192,10 +193,17 @@ final class Advice {
         return root(survey.primaries(), Set.of(NODE_UNREACHABLE));
     }
 
-    /** A primary that waits for a node that is down counts as failed, so the others may lack a majority. */
+    /** A primary that waits for a replica counts as failed, so the others may lack a majority. */
     private Optional<Remedy> awaited() {
-        return survey.complaints().filter(each -> each.node().reachable() && each.problem().is(ProblemCode.AWAITS_REPLICA))
-                .flatMap(each -> starting(survey.involved(each.problem())).map(start -> start.after(each, survey)).stream()).findFirst();
+        return survey.waitingPrimaries().flatMap(each -> starting(survey.involved(each.problem())).or(() -> promoting(each.problem()))
+                .map(step -> step.after(each, survey)).stream()).findFirst();
+    }
+
+    /** The way out for a primary that waits for a replica which never stands for election. The replica needs votes. */
+    private Optional<Remedy> promoting(NodeProblem wait) {
+        return Optional.ofNullable(wait.facts().get("successor")).flatMap(survey::find).map(replica -> againstVotes().orElse(specific(wait,
+                "To go on with the data of " + replica.address() + ", and give up any write that it lacks, run "
+                        + survey.command("failover", replica.address() + " --force"), replica)));
     }
 
     /** A refused certificate or login explains a link that fails, so the network comes last. */

@@ -86,7 +86,7 @@ final class NodeFindings {
             // the node does not run the commands that replace or remove other nodes
             return Urgency.LOCKED_OUT;
         }
-        if (problem.is(AWAITS_REPLICA) && problem.nodes().isEmpty()) {
+        if (problem.is(AWAITS_REPLICA) && problem.nodes().isEmpty() && !problem.facts().containsKey("successor")) {
             // its replicas run, so the reason why none of them is elected comes first
             return Urgency.NONE;
         }

@@ -233,6 +233,17 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return reports.stream().flatMap(node -> node.problems().stream().map(problem -> new Complaint(node, problem)));
     }
 
+    /** The primaries that have started again, and wait for a replica. */
+    Stream<Complaint> waitingPrimaries() {
+        return complaints().filter(each -> each.node().reachable() && each.problem().is(ProblemCode.AWAITS_REPLICA));
+    }
+
+    /** Whether a primary waits for a replica that is down or never stands for election. A tool should not wait for its service. */
+    public boolean awaitsOperator() {
+        return waitingPrimaries().map(Complaint::problem)
+                .anyMatch(wait -> wait.facts().containsKey("successor") || !involved(wait).stream().allMatch(NodeReport::runs));
+    }
+
     /** The nodes that report this problem in the same words. */
     List<NodeReport> saying(NodeProblem problem) {
         return complaints().filter(each -> each.problem().cause().equals(problem.cause())).map(Complaint::node).distinct().toList();

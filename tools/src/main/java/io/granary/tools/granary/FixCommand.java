@@ -175,6 +175,10 @@ final class FixCommand implements Callable<Integer> {
         Deadline deadline = options.deadline();
         take(accepted.stream().filter(step -> !step.givenUp().isEmpty()).toList(), survey, deadline);
         Survey now = surveyAgain(survey);
+        if (now.awaitsOperator()) {
+            // the next stages may wait for a cluster that is ok
+            deadline = Deadline.inMs(PATIENCE_MS);
+        }
         SlotSet undecided = OpenHandOvers.in(now, options.access());
         boolean decided = true;
         if (!undecided.isEmpty()) {
@@ -237,8 +241,11 @@ final class FixCommand implements Callable<Integer> {
     /** The cluster after all nodes agree, or after the deadline. Nodes that are down are not waited for. */
     private Survey afterwards(Survey survey, Deadline deadline) throws IOException {
         List<Address> seeds = survey.answering().stream().map(NodeReport::address).toList();
-        deadline.await(() -> Checkup.of(Survey.spreadingFrom(seeds, options.access()), 0).stream()
-                .noneMatch(finding -> finding.isProblem() && finding.kind() != Finding.Kind.NODE_DOWN));
+        deadline.await(() -> {
+            Survey now = Survey.spreadingFrom(seeds, options.access());
+            return now.awaitsOperator()
+                    || Checkup.of(now, 0).stream().noneMatch(finding -> finding.isProblem() && finding.kind() != Finding.Kind.NODE_DOWN);
+        });
         // a majority that has just come back renews the write leases a moment later
         Deadline.inMs(PATIENCE_MS).await(() -> Survey.spreadingFrom(seeds, options.access()).answering().stream()
                 .flatMap(report -> report.problems().stream()).noneMatch(problem -> problem.is(ProblemCode.NO_LEASE)));

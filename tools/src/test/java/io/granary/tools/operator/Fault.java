@@ -53,7 +53,11 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         /** A machine loses its power and boots. It refuses connections until the operator starts its node. */
         BOOT,
         /** A node starts from a snapshot of its folder that lacks the last writes. */
-        OLDER_FOLDER
+        OLDER_FOLDER,
+        /** A primary crashes and is started at once, but its replicas have {@code cluster-replica-no-failover}. */
+        RESTART_WITHOUT_FAILOVER,
+        /** All nodes stop, and one machine never returns. It had a primary, and the last node of the next shard. */
+        LOST_DURING_STOP
     }
 
     static Fault random(RandomGenerator random) {
@@ -73,7 +77,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
             case PAUSE -> site.pause(server);
             case LOST_MACHINE -> site.lose(server, variant);
             case LOST_DISK -> site.loseDisk(server);
-            case LOST_SHARD -> site.shards().get(node % site.shards().size()).forEach(each -> site.lose(each, variant));
+            case LOST_SHARD -> shard(site, 0).forEach(each -> site.lose(each, variant));
             case LOST_MAJORITY -> site.shards().stream().limit(Math.max(1, site.shards().size() - 1))
                     .forEach(shard -> site.lose(shard.getFirst(), variant));
             case PARTITION -> separated(all, server).forEach(other -> site.cut(server, other));
@@ -84,6 +88,18 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 server.host().boot();
             }
             case OLDER_FOLDER -> site.setBack(server, variant);
+            case RESTART_WITHOUT_FAILOVER -> {
+                shard(site, 0).stream().skip(1).forEach(each -> tell(site, each, "CONFIG", "SET", "cluster-replica-no-failover", "yes"));
+                site.kill(shard(site, 0).getFirst(), variant);
+                site.revive(shard(site, 0).getFirst());
+            }
+            case LOST_DURING_STOP -> {
+                // a kill takes long enough for an election
+                all.forEach(site::pause);
+                all.forEach(each -> site.kill(each, false));
+                Stream.of(shard(site, 0).getFirst(), shard(site, 1).getLast()).forEach(each -> site.lose(each, variant));
+                all.forEach(site::revive);
+            }
             case FULL_DISK -> (variant ? all : List.of(server)).forEach(each -> {
                 each.fullDisk(true);
                 tell(site, each, "BGSAVE");
@@ -102,6 +118,10 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
             }
         }
+    }
+
+    private List<SimulatedServer> shard(Site site, int distance) {
+        return site.shards().get((node + distance) % site.shards().size());
     }
 
     private Stream<SimulatedServer> separated(List<SimulatedServer> all, SimulatedServer server) {

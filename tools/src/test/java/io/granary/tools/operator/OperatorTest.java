@@ -13,6 +13,7 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Fault.Kind;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -74,6 +75,41 @@ class OperatorTest extends WithOperator {
                 fault.strike(site);
                 repair(site, clients, operator(site));
             }
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    @Simulated
+    void theFailoverIsNamedIfAPrimaryWaitsForAReplicaThatNeverStands() throws IOException {
+        for (int shards : List.of(1, 3)) {
+            try (Site site = formed(shards == 1 ? Setting.PROMISE : Setting.DEFAULT, shards, 1)) {
+                Clients clients = new Clients(site);
+                clients.fill();
+                clients.work(true);
+                Pause.ms(NODE_TIMEOUT_MS);
+                new Fault(Kind.RESTART_WITHOUT_FAILOVER, 0, false, 0).strike(site);
+                Pause.ms(3L * NODE_TIMEOUT_MS);
+                assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow()).contains(
+                        "cluster-replica-no-failover", "give up any write that it lacks", site.servers().get(1).address() + " --force");
+                repair(site, clients, operator(site));
+                clients.requireWrites(SlotSet.EMPTY);
+            }
+        }
+    }
+
+    @Simulated
+    void fixDoesNotWaitForAPrimaryWhoseReplicaIsLost() throws IOException {
+        try (Site site = formed(Setting.PROMISE, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            new Fault(Kind.LOST_DURING_STOP, 0, false, 0).strike(site);
+            Pause.ms(3L * NODE_TIMEOUT_MS);
+            long begunNanos = Simulation.nowNanos();
+            Run fix = Run.expecting(
+                    3, "fix", site.servers().getLast().address(), "--fix-with-unreachable-primaries", "--yes", "-a", Site.OLD_PASSWORD);
+            assertThat(Duration.ofNanos(Simulation.nowNanos() - begunNanos)).isLessThan(Duration.ofSeconds(10));
+            assertThat(fix.err()).containsPattern("may have more data.* del-node \\S+ " + site.servers().get(3).address());
+            repair(site, clients, operator(site));
             clients.requireWrites(SlotSet.EMPTY);
         }
     }
