@@ -73,7 +73,7 @@ record Copies(
         replication.dataset().onReplaced(clients.tracking()::flushed);
         replication.onRoleChange(this::endWaits);
         replication.onRoleChange(peers.agreement()::roleChanged);
-        replication.onRoleChange(replicas.quorum()::look);
+        replication.onRoleChange(replicas::roleChanged);
         replication.onRoleChange(() -> base.log().role(replication.isReplica() ? 'S' : 'M'));
     }
 

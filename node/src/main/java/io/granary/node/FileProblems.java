@@ -10,11 +10,15 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
+import io.granary.node.replication.replicas.ReplicaLink;
+import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
 /** The problems with the files of the data: the node loads them, or cannot write them. */
@@ -25,6 +29,7 @@ final class FileProblems implements ProblemSource {
     private final Persistence persistence;
     private final AppendOnlyFile appendOnlyFile;
     private final Cluster cluster;
+    private final Replicas replicas;
     private final BooleanSupplier refusesAllReads;
 
     FileProblems(Foundation base, Copies copies, Cluster cluster, BooleanSupplier refusesAllReads) {
@@ -34,6 +39,7 @@ final class FileProblems implements ProblemSource {
         clock = base.clock();
         persistence = copies.persistence();
         appendOnlyFile = copies.appendOnlyFile();
+        replicas = copies.replicas();
     }
 
     @Override
@@ -54,14 +60,28 @@ final class FileProblems implements ProblemSource {
         stalled(report, appendOnlyFile.diskWaitMs(), cluster.diskWaitMs());
     }
 
-    private static void stalled(ProblemReport report, long dataMs, long nodesFileMs) {
+    private void stalled(ProblemReport report, long dataMs, long nodesFileMs) {
         if (dataMs >= DiskWatch.STALLED_MS) {
             report.addForOwnSlots(Problem.of(ProblemCode.DISK_STALLED, Effect.NO_WRITES,
-                    "delays writes, because its disk has not finished a write or an fsync for " + dataMs / 1000 + " s"));
+                    "delays writes, because its disk has not finished a write or an fsync for " + dataMs / 1000 + " s"
+                            + objections(dataMs)));
         } else if (nodesFileMs >= DiskWatch.STALLED_MS) {
             report.add(Problem.of(ProblemCode.DISK_STALLED, Effect.AT_RISK,
-                    "takes no part in elections, because its disk has not saved its nodes file for " + nodesFileMs / 1000 + " s"));
+                    "takes no part in elections, because its disk has not saved its nodes file for " + nodesFileMs / 1000 + " s"
+                            + objections(nodesFileMs)));
         }
+    }
+
+    /** Why this node does not hand over to its replicas by itself. */
+    private String objections(long waitMs) {
+        StringJoiner text = new StringJoiner(", ", " (", ")").setEmptyValue("");
+        for (ReplicaLink link : replicas.links()) {
+            Objection objection = replicas.objection(link, waitMs);
+            if (objection != Objection.NONE) {
+                text.add("its replica " + link.name() + " " + objection.clause());
+            }
+        }
+        return text.toString();
     }
 
     private String progress() {

@@ -14,6 +14,7 @@ import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.ForgottenReplicas;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.WriteQuorumGate;
@@ -136,10 +137,11 @@ final class ReplicationProblems implements ProblemSource {
         long used = keyspace.usedMemory();
         long needed = maxmemory.value() == 0 ? used : maxmemory.value();
         if (limit < needed) {
-            String cause = "has a replica with less memory: " + replica.name() + " has maxmemory " + HumanBytes.of(limit) + (used > limit
+            boolean tooSmall = replicas.objection(replica, 0) == Objection.TOO_SMALL;
+            String cause = "has a replica with less memory: " + replica.name() + " has maxmemory " + HumanBytes.of(limit) + (tooSmall
                     ? " for " + HumanBytes.of(used) + " of data. After a failover it would evict keys or refuse writes"
                     : ", not " + HumanBytes.of(needed));
-            report.ifLasting().add(Problem.of(ProblemCode.REPLICA_SMALL, used > limit ? Effect.AT_RISK : Effect.NONE, cause)
+            report.ifLasting().add(Problem.of(ProblemCode.REPLICA_SMALL, tooSmall ? Effect.AT_RISK : Effect.NONE, cause)
                     .with(List.of(replica.name())).fact("maxmemory", limit).fact("needed-bytes", needed));
         }
     }

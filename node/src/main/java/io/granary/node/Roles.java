@@ -36,12 +36,13 @@ record Roles(Succession succession, DiskWatch diskWatch, PrimarySpread spread) {
         Cluster cluster = node.peers().cluster();
         Succession succession = new Succession(
                 node.peers()::view, node.copies().replicas(), node.peers().nodes(), configuration.text("cluster-preferred-zone"),
-                node.storage().keyspace()::usedMemory, base.clock(), base.log());
+                base.clock(), base.log());
         DiskWatch diskWatch = new DiskWatch(
                 cluster, succession, node.copies().appendOnlyFile()::diskWaitMs, () -> new WaitProbe(loops.get(), base.clock()),
-                configuration.number("cluster-node-timeout"), base.log(), base.threads());
+                configuration.number("cluster-node-timeout"), base.condition(), base.clock(), base.log(), base.threads());
         PrimarySpread.OwnState own = new PrimarySpread.OwnState(
-                () -> isWell(problems.get()) && isReady(node), diskWatch::hangs, node.storage().keyspace()::usedMemory);
+                () -> isWell(problems.get()) && isReady(node), diskWatch::hangs, base.condition()::diskStallMs,
+                node.storage().keyspace()::usedMemory);
         return new Roles(succession, diskWatch, new PrimarySpread(
                 cluster, own, node.peers().nodes(), configuration, base.surroundings().disk(), base.clock(), base.log(), base.threads()));
     }

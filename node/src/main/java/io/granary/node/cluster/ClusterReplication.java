@@ -137,6 +137,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         condition.delays().promoting(true);
         roles.execute(() -> {
             obsolete.confirmed();
+            replicas.expectAfterPromotion();
             replication.lead(epoch);
             done.run();
         });

@@ -1,11 +1,15 @@
 package io.granary.node.cluster;
 
-import io.granary.gossip.NodeFlag;
-import io.granary.gossip.NodeView;
+import io.granary.node.cluster.Succession.Candidate;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.WaitProbe;
+import io.granary.node.replication.replicas.ReplicaFitness;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
+import io.granary.node.system.Clock;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -14,6 +18,9 @@ import java.util.function.Supplier;
 /**
  * Lets a replica take over when the disk of this primary has hung for a node timeout. Such a primary confirms no write and gives no vote.
  * But it still answers pings, so no other node regards it as failed.
+ *
+ * <p>The disk may recover at any moment, so only a replica without an objection takes over ({@link ReplicaFitness}). For this judgement,
+ * each node remembers the longest recent stall of its own disk. The pause between two attempts doubles until the node forgets its stalls.
  *
  * <p>A planned failover needs no disk on the old primary, if the other primaries are a majority. It does need the event loops, and one of
  * them may hang in a write to the append-only file. Then the bus stands still for a while, too. To the other nodes this is a paused
@@ -30,25 +37,37 @@ public final class DiskWatch implements AutoCloseable {
     private static final long BLOCKED_LOOP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** The others notice the silence after one and a half node timeouts at most, and then hold an election. */
     private static final int SILENT_TIMEOUTS = 3;
+    /** A stall is remembered for so many node timeouts. */
+    private static final int REMEMBERED_TIMEOUTS = 10;
+    private static final int DOUBLINGS_MAX = 4;
 
     private final Cluster cluster;
     private final Succession succession;
     private final LongSupplier dataWaitMs;
     private final Supplier<WaitProbe> probes;
     private final LongSetting nodeTimeoutMs;
+    private final NodeCondition condition;
+    private final Clock clock;
     private final NodeLog log;
     private final Thread thread;
     private volatile boolean hangs;
+    // only for the thread of this class
+    private long longestStallMs;
+    private long forgetAtMs;
+    private int attempts;
+    private long nextAttemptMs = Long.MIN_VALUE;
 
     /** @param dataWaitMs for how long the append-only file has been waiting for the disk */
     public DiskWatch(
             Cluster cluster, Succession succession, LongSupplier dataWaitMs, Supplier<WaitProbe> probes, LongSetting nodeTimeoutMs,
-            NodeLog log, NodeThreads threads) {
+            NodeCondition condition, Clock clock, NodeLog log, NodeThreads threads) {
         this.cluster = cluster;
         this.succession = succession;
         this.dataWaitMs = dataWaitMs;
         this.probes = probes;
         this.nodeTimeoutMs = nodeTimeoutMs;
+        this.condition = condition;
+        this.clock = clock;
         this.log = log;
         thread = threads.unstarted("disk-watch", this::run);
     }
@@ -65,44 +84,63 @@ public final class DiskWatch implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                Thread.sleep(Math.clamp(leftMs(), 0, STALLED_MS));
-                if (leftMs() <= 0) {
+                Thread.sleep(Math.max(0, STALLED_MS - waitMs()));
+                if (waitMs() >= STALLED_MS) {
                     // if the whole process was paused, the disk is not to blame
                     Thread.sleep(POLL_MS);
-                    handOverWhileItHangs();
+                    watchStall();
                 }
+                remember(0);
             }
         } catch (InterruptedException _) {
             // the node ends
         }
     }
 
-    private void handOverWhileItHangs() throws InterruptedException {
+    private void watchStall() throws InterruptedException {
         WaitProbe loops = probes.get();
         boolean stoodStill = false;
-        while (leftMs() <= 0) {
-            hangs = true;
-            if (isReplaceable()) {
+        for (long ms = waitMs(); ms >= STALLED_MS; ms = waitMs()) {
+            remember(ms);
+            hangs = ms >= timeoutMs();
+            if (hangs && nowMs() >= nextAttemptMs && !successors().isEmpty()) {
                 // The log may be on the same disk. Then this line stops the bus, and the others replace this node.
                 onBus(() -> log.warning("The disk has not finished a write or a sync for a node timeout"));
                 loops.waitNanos();
-                succession.handOver("because the disk hangs", DiskWatch::mayTakeOver);
-                if (!stoodStill && isReplaceable() && loops.waitNanos() >= BLOCKED_LOOP_NANOS) {
+                succession.handOver("because the disk hangs", successors());
+                if (!stoodStill && electionHelps() && loops.waitNanos() >= BLOCKED_LOOP_NANOS) {
                     stoodStill = true;
                     standStill();
                 }
+                nextAttemptMs = nowMs() + (timeoutMs() << Math.min(attempts++, DOUBLINGS_MAX));
             }
-            Thread.sleep(timeoutMs());
+            Thread.sleep(POLL_MS);
         }
         hangs = false;
     }
 
-    private boolean isReplaceable() {
-        return succession.leads() && cluster.view().size() >= PRIMARIES_LEAST && succession.hasCandidate(DiskWatch::mayTakeOver);
+    private void remember(long stallMs) {
+        if (nowMs() >= forgetAtMs) {
+            longestStallMs = 0;
+            attempts = 0;
+        }
+        // short stalls do not prolong the memory of a long one
+        if (stallMs > longestStallMs / 2) {
+            longestStallMs = Math.max(longestStallMs, stallMs);
+            forgetAtMs = nowMs() + REMEMBERED_TIMEOUTS * timeoutMs();
+        }
+        condition.diskStallMs(longestStallMs);
     }
 
-    private static boolean mayTakeOver(NodeView replica) {
-        return !replica.is(NodeFlag.NOFAILOVER) && !replica.is(NodeFlag.PFAIL) && !replica.is(NodeFlag.FAIL);
+    private List<Candidate> successors() {
+        return !succession.leads() || cluster.view().size() < PRIMARIES_LEAST ? List.of()
+                : succession.candidates(waitMs()).stream().filter(each -> each.objection() == Objection.NONE).toList();
+    }
+
+    /** This node cannot choose the winner of an election, and a small replica would evict keys. */
+    private boolean electionHelps() {
+        return !successors().isEmpty() && succession.candidates(waitMs()).stream()
+                .noneMatch(each -> each.objection() == Objection.TOO_SMALL && each.fitness().standsForElection());
     }
 
     private void standStill() throws InterruptedException {
@@ -110,7 +148,7 @@ public final class DiskWatch implements AutoCloseable {
         CompletableFuture<Void> end = new CompletableFuture<>();
         onBus(end::join);
         try {
-            for (long ms = 0; ms < SILENT_TIMEOUTS * timeoutMs() && leftMs() <= 0; ms += POLL_MS) {
+            for (long ms = 0; ms < SILENT_TIMEOUTS * timeoutMs() && waitMs() >= timeoutMs(); ms += POLL_MS) {
                 Thread.sleep(POLL_MS);
             }
         } finally {
@@ -122,9 +160,13 @@ public final class DiskWatch implements AutoCloseable {
         cluster.thread().orElseThrow().execute(task);
     }
 
-    /** How much longer the disk may take for its oldest operation. */
-    private long leftMs() {
-        return timeoutMs() - Math.max(dataWaitMs.getAsLong(), cluster.diskWaitMs());
+    /** For how long the oldest operation has been waiting for the disk. */
+    private long waitMs() {
+        return Math.max(dataWaitMs.getAsLong(), cluster.diskWaitMs());
+    }
+
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(clock.nanos());
     }
 
     private long timeoutMs() {

@@ -30,7 +30,8 @@ public final class FailoverBeforeShutdown {
     /** Returns when a replica has become the primary, or when no replica will. Not for an event loop. */
     public void run() {
         try {
-            if (succession.handOver("before shutting down", _ -> true)) {
+            // a replica with an objection is still better than no primary
+            if (succession.handOver("before shutting down", succession.candidates(0))) {
                 Thread.sleep(REDIRECTS_MS);
                 awaitClients();
             }

@@ -3,11 +3,12 @@ package io.granary.node.cluster;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicaPriority;
-import io.granary.gossip.WriteQuorum;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.replication.replicas.ReplicaFitness;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.system.Clock;
@@ -16,11 +17,7 @@ import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the best replica take over from this primary. This node sends CLUSTER FAILOVER to the replica, as an operator would. So no write is
@@ -38,18 +35,24 @@ public final class Succession {
     private final Replicas replicas;
     private final NodeConnector nodes;
     private final TextSetting preferredZone;
-    private final LongSupplier dataBytes;
     private final Clock clock;
     private final NodeLog log;
 
+    /** A connected replica, as it was at one moment. */
+    record Candidate(ReplicaLink link, ReplicaFitness fitness, Objection objection, long offset) {
+
+        private String zone() {
+            NodeView node = fitness.node();
+            return node == null ? "" : node.zone();
+        }
+    }
+
     public Succession(
-            Supplier<ClusterView> view, Replicas replicas, NodeConnector nodes, TextSetting preferredZone, LongSupplier dataBytes,
-            Clock clock, NodeLog log) {
+            Supplier<ClusterView> view, Replicas replicas, NodeConnector nodes, TextSetting preferredZone, Clock clock, NodeLog log) {
         this.view = view;
         this.replicas = replicas;
         this.nodes = nodes;
         this.preferredZone = preferredZone;
-        this.dataBytes = dataBytes;
         this.clock = clock;
         this.log = log;
     }
@@ -59,15 +62,15 @@ public final class Succession {
      *
      * @param occasion completes the line in the log
      */
-    boolean handOver(String occasion, Predicate<NodeView> allowed) throws InterruptedException {
-        for (ReplicaLink replica : candidates(allowed)) {
+    boolean handOver(String occasion, List<Candidate> candidates) throws InterruptedException {
+        for (Candidate candidate : candidates) {
             if (!leads()) {
                 return false;
             }
-            String name = replica.address() + ":" + replica.port();
+            String name = candidate.link().name();
             try {
                 log.notice("Asking replica " + name + " to take over " + occasion);
-                order(replica);
+                order(candidate);
                 if (isTakenOver()) {
                     log.notice("Replica " + name + " has taken over");
                     return true;
@@ -80,45 +83,24 @@ public final class Succession {
         return false;
     }
 
-    boolean hasCandidate(Predicate<NodeView> allowed) {
-        return !candidates(allowed).isEmpty();
-    }
-
     /**
-     * The replicas that can take over, the best one first. Unless its data are far behind, the priority decides, then the preferred zone,
-     * and then the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere. A replica with the priority 0,
-     * or one that would evict keys or refuse writes, comes last. It still takes over if no other one does, because it would be elected in
-     * any case.
+     * The connected replicas, the best one first, and those with an objection last. Unless its data are far behind, the priority decides,
+     * then the preferred zone, and then the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere.
+     *
+     * @param diskWaitMs for how long this node has been waiting for its disk
      */
-    private List<ReplicaLink> candidates(Predicate<NodeView> allowed) {
-        List<ReplicaLink> online = replicas.links().stream().filter(ReplicaLink::isOnline)
-                .filter(link -> Stream.ofNullable(node(link)).allMatch(allowed)).toList();
-        long newest = online.stream().mapToLong(ReplicaLink::ackedOffset).max().orElse(0);
+    List<Candidate> candidates(long diskWaitMs) {
+        List<Candidate> online = replicas.links().stream().filter(ReplicaLink::isOnline)
+                .map(link -> new Candidate(link, replicas.fitness(link), replicas.objection(link, diskWaitMs), link.ackedOffset()))
+                .toList();
+        long newest = online.stream().mapToLong(Candidate::offset).max().orElse(0);
         String preferred = preferredZone.value();
-        long needed = dataBytes.getAsLong();
-        return online.stream().sorted(Comparator
-                .comparing((ReplicaLink link) -> link.maxMemory() > 0 && link.maxMemory() < needed)
-                .thenComparing(link -> priority(link) == ReplicaPriority.NEVER)
-                .thenComparing(link -> newest - link.ackedOffset() > LAG_BYTES)
-                .thenComparingInt(this::priority)
-                .thenComparing(link -> preferred.isEmpty() || !zone(link).equals(preferred))
-                .thenComparingLong(link -> primariesIn(zone(link)))
-                .thenComparing(Comparator.comparingLong(ReplicaLink::ackedOffset).reversed())).toList();
-    }
-
-    private @Nullable NodeView node(ReplicaLink link) {
-        WriteQuorum.Follower identity = link.identity();
-        return identity == null ? null : view.get().node(identity.node());
-    }
-
-    private int priority(ReplicaLink link) {
-        NodeView node = node(link);
-        return node == null ? ReplicaPriority.DEFAULT : node.priority();
-    }
-
-    private String zone(ReplicaLink link) {
-        NodeView node = node(link);
-        return node == null ? "" : node.zone();
+        return online.stream().sorted(Comparator.comparing(Candidate::objection)
+                .thenComparing(each -> newest - each.offset() > LAG_BYTES)
+                .thenComparingLong(each -> ReplicaPriority.rank(each.fitness().priority()))
+                .thenComparing(each -> preferred.isEmpty() || !each.zone().equals(preferred))
+                .thenComparingLong(each -> primariesIn(each.zone()))
+                .thenComparing(Comparator.comparingLong(Candidate::offset).reversed())).toList();
     }
 
     private long primariesIn(String zone) {
@@ -142,8 +124,9 @@ public final class Succession {
         return !leads();
     }
 
-    private void order(ReplicaLink replica) throws IOException {
-        NodeView node = node(replica);
+    private void order(Candidate candidate) throws IOException {
+        ReplicaLink replica = candidate.link();
+        NodeView node = candidate.fitness().node();
         // Redis and Valkey do not tell their primary who they are
         try (NodeConnection connection =
                 node == null ? nodes.open(new InetSocketAddress(replica.address(), replica.port())) : nodes.begin(node)) {

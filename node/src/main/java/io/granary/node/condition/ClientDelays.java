@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clients that wait because of the whole node, and for what they wait: the end of a pause, the release of held slots, the promotion
- * of this node, or a replica that is behind.
+ * of this node, or a replica that is behind or about to connect.
  */
 public final class ClientDelays {
 
@@ -33,6 +33,7 @@ public final class ClientDelays {
     private volatile @Nullable SlotSet held;
     private volatile boolean promoting;
     private volatile boolean throttled;
+    private volatile boolean expectsReplicas;
 
     /** Why clients are paused. Pauses for different purposes begin and end independently. */
     public enum PausePurpose {
@@ -183,7 +184,7 @@ public final class ClientDelays {
         return promoting;
     }
 
-    // ---- replicas that are behind ----
+    // ---- replicas ----
 
     /** Sets whether the writes of clients wait for a moment. Unlike a pause, this does not promise that the log stands still. */
     public synchronized void throttled(boolean on) {
@@ -198,15 +199,28 @@ public final class ClientDelays {
         return throttled;
     }
 
+    /** Sets whether writes wait for the replicas that follow this node after its promotion. */
+    public synchronized void expectsReplicas(boolean on) {
+        if (expectsReplicas != on) {
+            expectsReplicas = on;
+            changed.run();
+            wakeAll();
+        }
+    }
+
+    boolean waitsForReplicas() {
+        return throttled || expectsReplicas;
+    }
+
     // ---- the clients ----
 
-    /** Suspends the client if a pause or the throttle applies to its command. Returns false if the command may run. */
+    /** Suspends the client if a pause or a wait for replicas applies to its command. Returns false if the command may run. */
     public synchronized boolean suspends(ClientSession session, boolean writes) {
-        boolean waits = pause.all() || writes && (paused() || throttled);
+        boolean waits = pause.all() || writes && (paused() || waitsForReplicas());
         if (!waits || session.follower() != null) {
             return false;
         }
-        if (paused()) {
+        if (paused() || expectsReplicas) {
             suspend(session);
         } else {
             session.suspension().giveWay();

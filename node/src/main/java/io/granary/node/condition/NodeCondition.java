@@ -33,6 +33,7 @@ public final class NodeCondition {
     private volatile boolean emptied;
     private volatile boolean unsaved;
     private volatile @Nullable CommandException unwritten;
+    private volatile long diskStallMs;
     private volatile boolean replica;
     private volatile int dataEra;
     private volatile boolean stale;
@@ -225,7 +226,8 @@ public final class NodeCondition {
         bars = readOnly || paused() || delays.holdsAny() || followed != null;
         // Each reason to refuse or delay a command must be here: on a quiet node, Admission does not ask for them.
         quiet = rules == null && !halted && !scriptsBusy && !paused() && !stale && !lacksReplicas && !delays.promoting()
-                && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied && !delays.throttled();
+                && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied
+                && !delays.waitsForReplicas();
         if (halted) {
             // Another thread may have called {@code halt()} meanwhile.
             quiet = false;
@@ -242,6 +244,15 @@ public final class NodeCondition {
     /** The error for commands that write, and for PING, while changes cannot be saved; null while they can. */
     public @Nullable CommandException refusalByDisk() {
         return unsaved ? Errors.UNSAVED : unwritten;
+    }
+
+    /** The longest recent wait for a stalled disk; 0 if there was none, and {@link Long#MAX_VALUE} while changes cannot be saved. */
+    public long diskStallMs() {
+        return refusalByDisk() == null ? diskStallMs : Long.MAX_VALUE;
+    }
+
+    public void diskStallMs(long ms) {
+        diskStallMs = ms;
     }
 
     /**
@@ -380,7 +391,8 @@ public final class NodeCondition {
 
     /** Whether clients may not write because too few replicas are in sync: {@code min-replicas-to-write}. */
     private boolean lacksReplicas() {
-        return lacksReplicas && !replica;
+        // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
+        return lacksReplicas && !delays.paused(ClientDelays.PausePurpose.FAILOVER) && !replica;
     }
 
     public synchronized void lacksReplicas(boolean on) {

@@ -57,7 +57,7 @@ public final class PrimarySpread implements AutoCloseable {
      *
      * @param fitForFailover whether a planned failover would be quick, and would harm no client and no move of slots
      */
-    public record OwnState(BooleanSupplier fitForFailover, BooleanSupplier diskHangs, LongSupplier dataBytes) {}
+    public record OwnState(BooleanSupplier fitForFailover, BooleanSupplier diskHangs, LongSupplier diskStallMs, LongSupplier dataBytes) {}
 
     private final Cluster cluster;
     private final NodeConnector nodes;

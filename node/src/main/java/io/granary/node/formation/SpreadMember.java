@@ -15,6 +15,8 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.Promise;
+import io.granary.node.replication.replicas.ReplicaFitness;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
@@ -96,9 +98,9 @@ final class SpreadMember {
 
     SpreadReport report() {
         long limit = configuration.number("maxmemory").value();
-        long room = limit == 0 ? Long.MAX_VALUE : limit;
-        return new SpreadReport(
-                machine(), waitMs(), keepsRole(), isLeaving(), Math.min(room, own.dataBytes().getAsLong()), room, choices.avoided());
+        long needed = ReplicaFitness.neededBytes(own.dataBytes().getAsLong(), limit);
+        return new SpreadReport(machine(), waitMs(), keepsRole(), isLeaving(), needed, limit == 0 ? Long.MAX_VALUE : limit,
+                choices.avoided(), own.diskStallMs().getAsLong());
     }
 
     private String machine() {
@@ -113,7 +115,7 @@ final class SpreadMember {
         NodeView me = cluster.view().myself();
         String preferred = configuration.text("cluster-preferred-zone").value();
         boolean ordered = me.isPrimary() ? choices.isChosen()
-                : me.is(NodeFlag.NOFAILOVER) || !preferred.isEmpty() && !preferred.equals(me.zone());
+                : ReplicaFitness.objection(me) != Objection.NONE || !preferred.isEmpty() && !preferred.equals(me.zone());
         return ordered || !isEnabled() || isLeaving() || !own.fitForFailover().getAsBoolean();
     }
 

@@ -44,14 +44,17 @@ record SpreadSurvey(ClusterView view, Map<NodeId, SpreadReport> reports) {
     List<Move> next() {
         Set<String> avoided = reports.values().stream().flatMap(report -> report.avoided().stream()).collect(Collectors.toSet());
         return plan().next(moves().stream()
-                .filter(move -> of(move.replica()).maySucceed(of(move.primary())) && !avoided.contains(of(move.replica()).machine()))
-                .filter(move -> priority(move.replica()) != ReplicaPriority.NEVER
-                        && priority(move.replica()) <= ReplicaPriority.rank(priority(move.primary())))
-                .sorted(Comparator.comparingInt(move -> priority(move.replica()))).toList());
+                .filter(move -> of(move.replica()).maySucceed(node(move.replica()), of(move.primary())))
+                .filter(move -> !avoided.contains(of(move.replica()).machine()) && rank(move.replica()) <= rank(move.primary()))
+                .sorted(Comparator.comparingLong(move -> rank(move.replica()))).toList());
     }
 
-    private int priority(NodeId node) {
-        return Objects.requireNonNull(view.node(node)).priority();
+    private long rank(NodeId id) {
+        return ReplicaPriority.rank(node(id).priority());
+    }
+
+    private NodeView node(NodeId id) {
+        return Objects.requireNonNull(view.node(id));
     }
 
     private SpreadPlan plan() {

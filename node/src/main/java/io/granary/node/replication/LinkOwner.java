@@ -56,6 +56,9 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
+    /** As {@link io.granary.node.condition.NodeCondition#diskStallMs()}. */
+    long diskStallMs();
+
     /** Units of the stream (commands or transactions) were applied. The lock of a slot has been held since. */
     void applied(MemorySegment bytes, long from, long length, int database);
 

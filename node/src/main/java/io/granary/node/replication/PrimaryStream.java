@@ -41,6 +41,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private volatile long toldOnDisk;
     private volatile boolean toldAlways;
     private long toldMaxMemory;
+    private long toldStallMs;
     private long toldOffset;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
@@ -98,6 +99,12 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         String[] words = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}
                 : always ? new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always"}
                 : new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk)};
+        long stallMs = owner.diskStallMs();
+        if (stallMs != toldStallMs) {
+            toldStallMs = stallMs;
+            words = Stream.concat(Stream.of(words), Stream.of("DISK-STALL", Long.toString(stallMs))).toArray(String[]::new);
+        }
+        // release 0.4.0 finds this pair only at the end
         long maxMemory = owner.maxMemory();
         if (maxMemory != toldMaxMemory) {
             toldMaxMemory = maxMemory;

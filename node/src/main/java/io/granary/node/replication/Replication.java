@@ -437,6 +437,10 @@ public final class Replication implements AutoCloseable {
         onRoleChange.forEach(Runnable::run);
     }
 
+    long diskStallMs() {
+        return condition.diskStallMs();
+    }
+
     private void retry() {
         ReplicationClient current = following;
         if (current != null) {

@@ -371,6 +371,11 @@ final class ReplicationClient implements LinkOwner {
         return settings.maxMemory();
     }
 
+    @Override
+    public long diskStallMs() {
+        return replication.diskStallMs();
+    }
+
     /** More of the replication log is on disk. From any thread. */
     void synced() {
         PrimaryLink open = link;

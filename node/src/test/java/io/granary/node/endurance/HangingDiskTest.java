@@ -3,11 +3,13 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** With the promise, a shard goes on while one of its disks hangs. That node can save neither its data nor its nodes file. */
 class HangingDiskTest {
@@ -76,15 +78,52 @@ class HangingDiskTest {
     }
 
     @Simulated
-    void aPrimaryStaysIfItsReplicaMustNotTakeOver() throws IOException {
+    void aPrimaryStaysWhileItsReplicaIsUnfit() throws IOException {
         start("always");
-        assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
         primary.disk().hang(false);
-        Pause.ms(3L * NODE_TIMEOUT_MS);
-        assertThat(primary.view().isMine(DurableCluster.SLOT)).isTrue();
+        staysWith("cluster-replica-no-failover", "yes", "has cluster-replica-no-failover yes");
+        staysWith("maxmemory", "1", "has too little maxmemory");
+        assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", "no", "replica-priority", "0")).isTrue();
+        Pause.ms(NODE_TIMEOUT_MS);
+        staysWith("maxmemory", "0", "has replica-priority 0");
 
-        assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", "no")).isTrue();
+        assertThat(replica.accepts("CONFIG", "SET", "replica-priority", "1")).isTrue();
         assertThat(msUntilTakeOver()).isLessThan(2L * NODE_TIMEOUT_MS);
+    }
+
+    private void staysWith(String directive, String value, String reason) {
+        assertThat(replica.accepts("CONFIG", "SET", directive, value)).isTrue();
+        Pause.ms(3L * NODE_TIMEOUT_MS / 2);
+        assertThat(primary.view().isMine(DurableCluster.SLOT)).isTrue();
+        assertThat(OneRequest.cli(primary.port(), "PROBLEMS")).contains(reason);
+    }
+
+    /** The disks take turns, so the other node looks healthy each time. */
+    @Tag("system")
+    @Simulated
+    void aPrimaryHandsBackOnlyAfterTwiceTheStallOfItsPredecessor() throws IOException {
+        start("everysec");
+        primary.disk().hang(false);
+        msUntilTakeOver();
+        primary.disk().recover();
+        cluster.awaitCountedReplicas();
+
+        replica.disk().hang(false);
+        Pause.ms(7L * NODE_TIMEOUT_MS / 4);
+        assertThat(replica.view().isMine(DurableCluster.SLOT)).isTrue();
+        assertThat(OneRequest.cli(replica.port(), "PROBLEMS")).contains("has no better disk");
+        Pause.ms(NODE_TIMEOUT_MS);
+        assertThat(primary.view().isMine(DurableCluster.SLOT)).isTrue();
+    }
+
+    @Tag("system")
+    @Simulated
+    void thePauseBetweenFailedAttemptsDoubles() throws IOException {
+        start("always");
+        assertThat(replica.accepts("ACL", "SETUSER", "default", "-cluster|failover")).isTrue();
+        primary.disk().hang(false);
+        Pause.ms(7L * NODE_TIMEOUT_MS);
+        assertThat(Simulation.lines()).filteredOn(line -> line.text().contains("to take over because the disk hangs")).hasSize(3);
     }
 
     private long msUntilTakeOver() {

@@ -135,6 +135,9 @@ class SpreadPrimariesTest extends WithOperator {
         awaitPrimaries("bbc");
         assertStays("bbc");
         site.servers().getFirst().disk().recover();
+        // the node remembers the stall for 20 s
+        Pause.ms(2 * SETTLE_MS);
+        assertStays("bbc");
         awaitPrimaries("abc");
     }
 

@@ -4,13 +4,14 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
-import io.granary.gossip.ReplicaPriority;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
+import io.granary.node.replication.replicas.ReplicaFitness;
+import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
@@ -58,8 +59,7 @@ final class Failovers {
             throw new CommandException("INPROG Failover already in progress");
         }
         List<NodeView> replicas = view.replicasOf(owner.id()).stream()
-                .filter(node -> (node.linked() || node.is(NodeFlag.MYSELF)) && !Outlook.isSilent(node) && !node.is(NodeFlag.NOFAILOVER))
-                .filter(node -> node.priority() != ReplicaPriority.NEVER)
+                .filter(node -> (node.linked() || node.is(NodeFlag.MYSELF)) && ReplicaFitness.objection(node) == Objection.NONE)
                 .sorted(Comparator.comparingInt(NodeView::priority).thenComparing(NodeView::offset, Comparator.reverseOrder())).toList();
         if (replicas.isEmpty()) {
             throw new CommandException(NO_REPLICA);

@@ -1,27 +1,46 @@
 package io.granary.node.replication.replicas;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.system.Clock;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Counts the replicas that are in sync, and refuses writes if there are too few: {@code min-replicas-to-write}. */
+/**
+ * Counts the replicas that are in sync, and refuses writes if there are too few: {@code min-replicas-to-write}. Just after a failover,
+ * writes wait instead, because the other nodes of the shard are about to connect.
+ */
 final class GoodReplicas {
+
+    private static final long EXPECTED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Supplier<? extends ReplicaProgress[]> replicas;
     private final ReplicaSettings settings;
     private final NodeCondition condition;
+    private final Clock clock;
+    @GuardedBy("this")
+    private long expectedUntilNanos;
     private volatile int count;
     private volatile boolean lacksQuorum;
 
-    GoodReplicas(Supplier<? extends ReplicaProgress[]> replicas, ReplicaSettings settings, NodeCondition condition) {
+    GoodReplicas(Supplier<? extends ReplicaProgress[]> replicas, ReplicaSettings settings, NodeCondition condition, Clock clock) {
         this.replicas = replicas;
         this.settings = settings;
         this.condition = condition;
+        this.clock = clock;
+        expectedUntilNanos = clock.nanos();
         settings.onGoodChange(this::recount);
         recount();
     }
 
-    /** Counts the replicas again, then allows or refuses writes. */
-    void recount() {
+    /** Begins or ends the time in which missing replicas are expected. */
+    synchronized void expect(boolean on) {
+        expectedUntilNanos = clock.nanos() + (on ? EXPECTED_NANOS : 0);
+        recount();
+    }
+
+    /** Counts the replicas again, then allows, delays or refuses writes. Called at least once a second. */
+    synchronized void recount() {
         int near = 0;
         for (ReplicaProgress each : replicas.get()) {
             if (each.isOnline() && each.lagSeconds() <= settings.goodLagSeconds()) {
@@ -29,7 +48,15 @@ final class GoodReplicas {
             }
         }
         count = near;
-        condition.lacksReplicas(near < settings.goodWanted() || lacksQuorum);
+        boolean few = near < settings.goodWanted();
+        // one state begins before the other ends
+        if (few && clock.nanos() - expectedUntilNanos < 0) {
+            condition.delays().expectsReplicas(true);
+            condition.lacksReplicas(lacksQuorum);
+        } else {
+            condition.lacksReplicas(few || lacksQuorum);
+            condition.delays().expectsReplicas(false);
+        }
     }
 
     /**

@@ -38,6 +38,7 @@ final class ReplicaCapabilities {
     private volatile FeatureLevel level = FeatureLevel.BASE;
     private volatile int databases = 1;
     private volatile long maxMemory;
+    private volatile long diskStallMs;
     private volatile WriteQuorum.@Nullable Follower identity;
 
     /** The address that the replica has announced; empty if it has announced none. */
@@ -148,6 +149,15 @@ final class ReplicaCapabilities {
 
     void maxMemory(long bytes) {
         maxMemory = Math.max(0, bytes);
+    }
+
+    /** As {@link ReplicaFitness#diskStallMs}. */
+    long diskStallMs() {
+        return diskStallMs;
+    }
+
+    void diskStallMs(long ms) {
+        diskStallMs = ms;
     }
 
     /** Whether the replica understands CLUSTER SETSLOT in the stream: {@code capa setslot}, or Valkey 8. */

@@ -161,6 +161,7 @@ public final class ReplicaCommands {
         if (!historyId.equalsIgnoreCase(replicas.history().ids().id())) {
             throw Errors.err("PSYNC FAILOVER replid must match my replid.");
         }
+        replicas.expectAfterPromotion();
         replication.lead();
         log.notice("MASTER MODE enabled (failover request)");
     }
@@ -281,8 +282,12 @@ public final class ReplicaCommands {
             boolean always = fsynced && call.argc() > argument + 4 && call.is(argument + 3, "FSYNC") && call.is(argument + 4, "ALWAYS");
             try {
                 link.acknowledge(call.integerArg(argument), fsynced ? call.integerArg(argument + 2) : 0, always);
-                if (call.argc() > argument + 2 && call.is(call.argc() - 2, "MAXMEMORY")) {
-                    link.terms().maxMemory(call.integerArg(call.argc() - 1));
+                for (int i = argument + 1; i + 1 < call.argc(); i += 2) {
+                    if (call.is(i, "MAXMEMORY")) {
+                        link.terms().maxMemory(call.integerArg(i + 1));
+                    } else if (call.is(i, "DISK-STALL")) {
+                        link.terms().diskStallMs(call.integerArg(i + 1));
+                    }
                 }
             } catch (CommandException _) {
                 // an invalid number is ignored

@@ -25,6 +25,7 @@ final class ReplicaSettings {
     private final LongSetting goodWanted;
     private final LongSetting goodLagSeconds;
     private final LongSetting throttleLagMs;
+    private final LongSetting maxMemory;
     private final ReplicationBuffers buffers;
     private final LongSupplier dataBytes;
     private final TextSetting outputLimits;
@@ -35,6 +36,7 @@ final class ReplicaSettings {
         this.dataBytes = dataBytes;
         buffers = new ReplicationBuffers(configuration, Machine::memoryBytes);
         throttleLagMs = configuration.number("repl-throttle-lag");
+        maxMemory = configuration.number("maxmemory");
         diskless = configuration.flag("repl-diskless-sync");
         delaySeconds = configuration.number("repl-diskless-sync-delay");
         together = configuration.number("repl-diskless-sync-max-replicas");
@@ -134,5 +136,10 @@ final class ReplicaSettings {
 
     private long atLeastBacklog(long bytes) {
         return bytes == 0 ? 0 : Math.max(bytes, backlogBytes.value());
+    }
+
+    /** The memory that a successor of this node needs. */
+    long neededBytes() {
+        return ReplicaFitness.neededBytes(dataBytes.getAsLong(), maxMemory.value());
     }
 }

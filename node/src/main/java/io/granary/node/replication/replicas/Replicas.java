@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.CountedReplicas;
+import io.granary.gossip.WriteQuorum;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
@@ -47,6 +48,7 @@ public final class Replicas {
     private final ReplicaLevels levels;
     private final ReplicaDatabases databases;
     private final NodeCondition condition;
+    private final Supplier<@Nullable ClusterView> view;
     private volatile Runnable onSync = () -> { };
     private volatile Refused refused = Refused.NONE;
     private volatile boolean failingOver;
@@ -72,13 +74,14 @@ public final class Replicas {
         this.clock = clock;
         this.log = log;
         this.allocator = allocator;
+        view = parts.view();
         settings = new ReplicaSettings(configuration, keyspace::usedMemory);
         links = new ReplicaLinks(clock);
         levels = new ReplicaLevels(links, history.features(), keyspace, log);
         databases = new ReplicaDatabases(links, history.databases(), keyspace, log);
         requests = new StreamRequests(history, this::wake);
         acknowledgements = new Acknowledgements(links::replicas, history::offset, requests, this::wake, clock);
-        good = new GoodReplicas(links::replicas, settings, condition);
+        good = new GoodReplicas(links::replicas, settings, condition, clock);
         quorum = new WriteQuorumGate(
                 parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
                 history, condition, parts.gate(), good, clock, log, configuration);
@@ -126,6 +129,18 @@ public final class Replicas {
     /** The connected replicas, in the order in which they have connected. Continuous backups are not among them. */
     public List<ReplicaLink> links() {
         return List.of(links.replicas());
+    }
+
+    public ReplicaFitness fitness(ReplicaLink link) {
+        WriteQuorum.Follower identity = link.identity();
+        ClusterView cluster = view.get();
+        return new ReplicaFitness(
+                identity == null || cluster == null ? null : cluster.node(identity.node()), link.maxMemory(), link.terms().diskStallMs());
+    }
+
+    /** Why a replica should not replace this node, which has been waiting for its own disk for so long. */
+    public ReplicaFitness.Objection objection(ReplicaLink link, long diskWaitMs) {
+        return fitness(link).objection(settings.neededBytes(), diskWaitMs);
     }
 
     /** How many bytes may wait for a replica. */
@@ -268,6 +283,19 @@ public final class Replicas {
         return slow.waitingBytes(settings.output());
     }
 
+    /** A failover is about to promote this node, and the other nodes of its shard will follow it. */
+    public void expectAfterPromotion() {
+        good.expect(true);
+    }
+
+    /** This node has become a primary or a replica. */
+    public void roleChanged() {
+        if (condition.replica()) {
+            good.expect(false);
+        }
+        quorum.look();
+    }
+
     /** A replica has become online, or is no longer online. */
     void changed() {
         good.recount();
@@ -321,6 +349,9 @@ public final class Replicas {
 
     /** Called ten times a second, or once in an idle node, always on the same event loop. */
     public void tick() {
+        for (ReplicaLink link : links.replicas()) {
+            link.account().exempt(!fitness(link).maySlowWriters());
+        }
         upkeep.tick();
         awaited.tick();
         quorum.look();

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * <h2>When</h2>
  * A replica is too far behind if it needs more than that time for the rest of the log at its measured speed, and if its socket does not
  * take this rest. So the bytes on a long line do not count. A replica that has not advanced since it fell behind has no speed, and slows no
- * client.
+ * client. Neither does one that is not meant to take over ({@link ReplicaFitness}).
  *
  * <h2>How</h2>
  * The log may then grow a little more slowly than the replica applies it. If it grows faster, all writes wait for some milliseconds. So a
@@ -58,11 +58,17 @@ final class WriteThrottle {
         /** When the log should have reached this offset. */
         private long dueNanos;
         private volatile long waitedNanos;
+        private volatile boolean exempt;
 
         Account(long offset, long nowNanos) {
             this.offset = offset;
             dueNanos = nowNanos;
             waitedNanos = nowNanos - RECENT_NANOS;
+        }
+
+        /** Sets whether no writer waits for this replica. From any thread. */
+        void exempt(boolean on) {
+            exempt = on;
         }
 
         boolean hasWaitedRecently(long nowNanos) {
@@ -74,7 +80,8 @@ final class WriteThrottle {
     void check(ReplicaLink link) {
         long lagNanos = settings.throttleLagNanos();
         double speed = link.bytesPerNano();
-        if (speed == 0 || lagNanos == 0 || link.terms().backup() || condition.replica() || condition.delays().throttled()) {
+        if (speed == 0 || lagNanos == 0 || link.terms().backup() || link.account().exempt || condition.replica()
+                || condition.delays().throttled()) {
             return;
         }
         long allowedBytes = (long) (speed * lagNanos);

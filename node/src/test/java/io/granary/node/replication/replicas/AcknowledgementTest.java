@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -189,6 +190,25 @@ class AcknowledgementTest {
             await().until(() -> writer.cli("SET", "a", "2").startsWith("(error) NOREPLICAS"));
             client.ask("CONFIG", "SET", "min-replicas-to-write", "0");
             assertThat(writer.cli("SET", "a", "2")).isEqualTo("OK");
+        }
+    }
+
+    /** The primary cannot know whether its successor has failed or has taken over. */
+    @Simulated
+    void aMissingReplicaRefusesNoWriteBeforeTheFailoverHasEnded() {
+        try (LiveServer primary = Primaries.start(LiveServer.Kind.GRANARY, "--min-replicas-to-write", "1");
+                Connection operator = primary.connect(); Connection writer = primary.connect()) {
+            try (TestReplica replica = TestReplica.to(primary.port()).introduced()) {
+                replica.ask("PSYNC", "?", "-1");
+                replica.snapshot();
+                replica.say("REPLCONF", "ACK", "0");
+                await().until(() -> writer.cli("SET", "a", "1").equals("OK"));
+                assertThat(operator.cli("FAILOVER")).isEqualTo("OK");
+            }
+            await().until(() -> operator.ask("INFO", "replication").text().contains("min_slaves_good_slaves:0"));
+            assertThat(writer.request("SET", "a", "2").isSilent(100)).isTrue();
+            assertThat(operator.cli("FAILOVER", "ABORT")).isEqualTo("OK");
+            assertThat(writer.frame().text()).startsWith("NOREPLICAS");
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
@@ -29,10 +30,15 @@ class WriteThrottleTest {
         private final AtomicLong applied = new AtomicLong();
 
         Shard(int bytesInASecond, boolean backup, String... directives) {
-            primary = Primaries.start(LiveServer.Kind.GRANARY, directives);
+            this(Primaries.start(LiveServer.Kind.GRANARY, directives), bytesInASecond, "backup", backup ? "1" : "0");
+        }
+
+        /** The replica introduces itself with one further option of REPLCONF. */
+        Shard(LiveServer primary, int bytesInASecond, String option, String value) {
+            this.primary = primary;
             client = primary.connect();
             replica = TestReplica.to(primary.port()).introduced();
-            replica.ask("REPLCONF", "backup", backup ? "1" : "0");
+            replica.ask("REPLCONF", option, value);
             applied.set(Long.parseLong(replica.ask("PSYNC", "?", "-1").split(" ")[2]));
             replica.snapshot();
             Thread.ofVirtual().start(() -> apply(bytesInASecond / STEPS_IN_A_SECOND));
@@ -122,6 +128,18 @@ class WriteThrottleTest {
     @Simulated
     void aBackupSlowsNoClient() {
         try (Shard shard = new Shard(2 * MB, true)) {
+            shard.assertOutrun();
+        }
+    }
+
+    @Simulated
+    void aMemberThatIsNotMeantToTakeOverSlowsNoClient() {
+        try (LiveServer member = Primaries.start(LiveServer.Kind.GRANARY, "--cluster-enabled", "yes", "--replica-priority", "0");
+                Shard shard = new Shard(Primaries.start(LiveServer.Kind.GRANARY, "--cluster-enabled", "yes"), 2 * MB, "capa",
+                        "node:" + OneRequest.cli(member.port(), "CLUSTER", "MYID").replace("\"", "") + ":" + "a".repeat(40))) {
+            shard.client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            shard.client.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(member.port()));
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(5));
             shard.assertOutrun();
         }
     }
