@@ -1,5 +1,7 @@
 package io.granary.gossip;
 
+import java.util.Set;
+
 /** The values of {@code replica-priority}. They order the replicas that can take over without a loss, and never outweigh newer data. */
 public final class ReplicaPriority {
 
@@ -14,5 +16,10 @@ public final class ReplicaPriority {
     /** The replica with the lowest rank is promoted first. */
     public static long rank(int priority) {
         return priority == NEVER ? Long.MAX_VALUE : priority;
+    }
+
+    /** Whether the operator wants a replica to replace its primary, and does not keep it for another purpose. */
+    public static boolean isMeantToTakeOver(int priority, Set<NodeFlag> flags) {
+        return priority != NEVER && !flags.contains(NodeFlag.NOFAILOVER);
     }
 }

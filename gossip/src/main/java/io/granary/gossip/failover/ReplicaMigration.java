@@ -1,6 +1,7 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * of them. Among these, it is the one after whose move the fewest shards lie in one availability zone, then the one with the
  * smallest name. Nodes may disagree for a moment, so two replicas may move at once. That does no
  * harm.
+ *
+ * <p>A replica that is not meant to take over protects no shard. So it does not move, and makes no other replica a spare one.
  */
 public final class ReplicaMigration {
 
@@ -40,7 +43,7 @@ public final class ReplicaMigration {
     public void tick() {
         Node mine = state.myself.primary;
         ReplicaSettings settings = state.settings.replicas();
-        if (mine == null || !settings.allowMigration()) {
+        if (mine == null || !settings.allowMigration() || !protects(state.myself)) {
             return;
         }
         Map<Node, Integer> replicas = countReplicas();
@@ -63,7 +66,7 @@ public final class ReplicaMigration {
         Map<Node, Integer> replicas = new HashMap<>();
         for (Node node : state.nodes()) {
             Node primary = node.primary;
-            if (primary != null && !node.isFailing()) {
+            if (primary != null && protects(node)) {
                 replicas.merge(primary, 1, Integer::sum);
             } else if (primary != null && !isGone(node)) {
                 replicas.putIfAbsent(primary, 0);
@@ -100,7 +103,7 @@ public final class ReplicaMigration {
         int own = shardsInOneZone(state.myself, orphan, elsewhere);
         for (Node node : state.nodes()) {
             Node primary = node.primary;
-            if (primary == null || node.isFailing() || primary.is(NodeFlag.FAIL)) {
+            if (primary == null || !protects(node) || primary.is(NodeFlag.FAIL)) {
                 continue;
             }
             int siblings = replicas.getOrDefault(primary, 0);
@@ -117,7 +120,7 @@ public final class ReplicaMigration {
     private Map<Node, Integer> countElsewhere() {
         Map<Node, Integer> elsewhere = new HashMap<>();
         for (Node node : state.nodes()) {
-            if (node.primary != null && !node.isFailing() && !node.sharesZone(node.primary)) {
+            if (node.primary != null && protects(node) && !node.sharesZone(node.primary)) {
                 elsewhere.merge(node.primary, 1, Integer::sum);
             }
         }
@@ -129,6 +132,10 @@ public final class ReplicaMigration {
         Node primary = replica.primary;
         boolean leavesOne = primary != null && !replica.sharesZone(primary) && elsewhere.getOrDefault(primary, 0) == 1;
         return (leavesOne ? 1 : 0) + (replica.sharesZone(orphan) ? 1 : 0);
+    }
+
+    private static boolean protects(Node replica) {
+        return !replica.isFailing() && ReplicaPriority.isMeantToTakeOver(replica.priority, replica.flags);
     }
 
     private boolean isGone(Node node) {

@@ -78,7 +78,7 @@ public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskS
 
     /** Writers wait so that a failover loses little. They gain nothing from a replica that the operator keeps for another purpose. */
     boolean maySlowWriters() {
-        return standsForElection() && priority() != ReplicaPriority.NEVER;
+        return node == null || ReplicaPriority.isMeantToTakeOver(node.priority(), node.flags());
     }
 
     public int priority() {
