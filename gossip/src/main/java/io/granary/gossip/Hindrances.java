@@ -14,10 +14,11 @@ import java.util.List;
  * @param exclusion why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that
  * @param unsaved why the nodes file cannot be saved; empty if it can
  * @param undecided the slots of this primary's open hand-overs; for a replica, those of the grants that it would inherit
+ * @param duplicates the processes that this node ignores, because they have the ID of another member
  */
 public record Hindrances(
         boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved,
-        SlotSet undecided) {
+        SlotSet undecided, List<Duplicate> duplicates) {
 
-    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY);
+    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY, List.of());
 }

@@ -34,6 +34,7 @@ import io.granary.node.network.FileClient;
 import io.granary.node.pubsub.PubSubCommands;
 import io.granary.node.pubsub.PubSubReports;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.replicas.DuplicateReplicas;
 import io.granary.node.replication.replicas.ForgottenReplicas;
 import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.replication.replicas.ReplicaCommands;
@@ -148,7 +149,8 @@ final class NodeCommands {
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
         ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), peers::view);
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten,
+        DuplicateReplicas duplicates = new DuplicateReplicas(replicas, peers::view, () -> peers.cluster().hindrances().duplicates());
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten, duplicates,
                 clients.scripting().functions()::requireLoadable, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());

@@ -25,6 +25,7 @@ import io.granary.gossip.failover.ShardSplit;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.Calm;
 import io.granary.gossip.members.ClusterHealth;
+import io.granary.gossip.members.Duplicates;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
@@ -74,6 +75,7 @@ public final class Gossip {
     private final Pinging pinging;
     private final Calm calm;
     private final Membership membership;
+    private final Duplicates duplicates;
     private final FailureDetector failures;
     private final RollCall rollCall;
     private final Reception reception;
@@ -139,12 +141,13 @@ public final class Gossip {
         this.pinging = new Pinging(state, messages, links, health);
         this.calm = new Calm(state, pinging);
         this.membership = new Membership(state, links, blacklist, pinging);
+        this.duplicates = new Duplicates(state, links, messages);
         this.failures = new FailureDetector(state, messages, safety.pledges());
         this.rollCall = new RollCall(state, messages);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(
-                state, links, messages, membership, failures, rollCall, claims, epochs, safety.votes(), election, manual,
+                state, links, messages, membership, duplicates, failures, rollCall, claims, epochs, safety.votes(), election, manual,
                 safety, handOver, blacklist, known, recall);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
@@ -166,7 +169,7 @@ public final class Gossip {
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
                 health.confirming() || me.isVoter() && state.data.recalls(),
                 me.isVoter() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
-                Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided());
+                Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected());
     }
 
     /**
@@ -378,6 +381,7 @@ public final class Gossip {
     private void tick() {
         boolean second = takeSecond();
         membership.tick();
+        duplicates.tick();
         links.tick();
         pinging.tick(second);
         rollCall.tick();

@@ -18,6 +18,7 @@ import io.granary.gossip.failover.ManualFailover;
 import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.handover.HandOver;
+import io.granary.gossip.members.Duplicates;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
@@ -46,6 +47,7 @@ final class Reception {
     private final Links links;
     private final Messages messages;
     private final Membership membership;
+    private final Duplicates duplicates;
     private final FailureDetector failures;
     private final RollCall rollCall;
     private final SlotClaims claims;
@@ -65,6 +67,7 @@ final class Reception {
             Links links,
             Messages messages,
             Membership membership,
+            Duplicates duplicates,
             FailureDetector failures,
             RollCall rollCall,
             SlotClaims claims,
@@ -81,6 +84,7 @@ final class Reception {
         this.links = links;
         this.messages = messages;
         this.membership = membership;
+        this.duplicates = duplicates;
         this.failures = failures;
         this.rollCall = rollCall;
         this.claims = claims;
@@ -99,7 +103,7 @@ final class Reception {
     void received(Link link, BusMessage message) {
         messages.count(message);
         Node sender = member(message.header());
-        if (sender != null && link.inbound && !links.identify(link, sender)) {
+        if (sender != null && (!duplicates.admits(link, sender, message.header()) || link.inbound && !links.identify(link, sender))) {
             return;
         }
         if (sender != null && link.node == sender) {

@@ -1,6 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Duplicate;
 import io.granary.gossip.HandOvers;
 import io.granary.gossip.Hindrances;
 import io.granary.gossip.NodeFlag;
@@ -71,6 +72,11 @@ public final class ClusterProblems implements ProblemSource {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
                     "takes no part in elections and moves of slots, because it cannot write its nodes file ("
                             + hindrances.unsaved() + ")"));
+        }
+        for (Duplicate second : hindrances.duplicates()) {
+            known(view, Stream.of(second.id())).forEach(member -> report.add(Problem.of(ProblemCode.DUPLICATE_ID, Effect.AT_RISK,
+                            "ignores a second process at " + second.address() + ", which has the node ID of " + member.address())
+                    .with(List.of(second.address())).fact("id", second.id().hex())));
         }
         cluster.guard().report(report);
         handOvers(report, view);

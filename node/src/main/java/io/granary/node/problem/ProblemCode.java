@@ -63,6 +63,9 @@ public enum ProblemCode {
     STRAY_KEYS("Move the keys to their owner with granary fix"),
     /** The node of the problem is a member at whose address another node answers. */
     ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
+    /** The node of the problem is a second process with the ID of a member. Its fact is {@code id}. */
+    DUPLICATE_ID("Stop the second process, or start it with an empty folder. If it shall replace the member, stop both, and start it "
+            + "again; it lacks the writes since its folder was copied"),
     /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */
     BUS_SECRET("Give all nodes the same cluster-bus-secret"),
     /** The node of the problem does not answer on the bus. Its fact is {@code id}. */

@@ -40,10 +40,16 @@ public final class FolderCopy {
     /** Sets the folder back. */
     public void restore() {
         disk.erase(folder, Set.of(LOG));
+        writeTo(folder);
+    }
+
+    /** Writes the files into an empty folder. */
+    public void writeTo(Path target) {
         try {
             for (Entry each : entries) {
-                Files.createDirectories(each.file().getParent());
-                Files.setLastModifiedTime(Files.write(each.file(), each.content()), each.modified());
+                Path file = target.resolve(folder.relativize(each.file()));
+                Files.createDirectories(file.getParent());
+                Files.setLastModifiedTime(Files.write(file, each.content()), each.modified());
             }
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

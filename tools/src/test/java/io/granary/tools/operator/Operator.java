@@ -85,6 +85,9 @@ final class Operator {
         if (advice.toLowerCase(Locale.ROOT).contains("repair the network")) {
             named(advice).forEach(site::reconnect);
         }
+        if (advice.contains("Stop the second process")) {
+            site.clones().stream().filter(clone -> advice.contains("process at " + clone.address())).forEach(SimulatedServer::kill);
+        }
         if (advice.contains("Make room")) {
             named(advice).forEach(server -> server.fullDisk(false));
         }

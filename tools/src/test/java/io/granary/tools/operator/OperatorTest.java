@@ -97,6 +97,48 @@ class OperatorTest extends WithOperator {
         }
     }
 
+    /** The clone does not step in either while the original restarts. */
+    @Simulated
+    void aCloneIsNamedAndChangesNothing() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            for (SimulatedServer original : List.of(site.servers().getFirst(), site.servers().getLast())) {
+                long clonedNanos = Simulation.nowNanos();
+                SimulatedServer clone = site.startClone(original);
+                Pause.ms(4L * NODE_TIMEOUT_MS);
+                assertThat(clients.work(true).unwritable()).isZero();
+                assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow())
+                        .contains("a second process at " + clone.address() + ", which has the node ID of " + original.address());
+                assertThat(Simulation.lines()).filteredOn(line -> line.nanos() > clonedNanos)
+                        .noneMatch(line -> line.text().contains("Failover auth granted") || line.text().contains("Disconnecting"));
+
+                site.kill(original, false);
+                Pause.ms(3L * NODE_TIMEOUT_MS);
+                assertThat(Site.call(clone.port(), "INFO", "replication").text()).doesNotContain("master_link_status:up");
+                site.revive(original);
+                new Fault(Kind.RESTART, 3, false, 0).strike(site);
+                repair(site, clients, operator(site));
+                assertThat(clone.isRunning()).isFalse();
+            }
+            assertThat(Simulation.lines()).noneMatch(line -> line.text().contains("Address updated"));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    @Simulated
+    void theCopyOfASilentMachineIsAccepted() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 1, 1)) {
+            new Clients(site).fill();
+            site.lose(site.servers().getLast(), true);
+            SimulatedServer moved = site.startClone(site.servers().getLast());
+            Pause.ms(5L * NODE_TIMEOUT_MS);
+            Run status = operator(site).ask("status");
+            assertThat(status.code()).as(status.out()).isZero();
+            assertThat(status.out()).contains(moved.address());
+        }
+    }
+
     @Simulated
     void fixDoesNotWaitForAPrimaryWhoseReplicaIsLost() throws IOException {
         try (Site site = formed(Setting.PROMISE, 3, 1)) {

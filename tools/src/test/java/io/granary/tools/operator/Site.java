@@ -48,6 +48,7 @@ final class Site implements AutoCloseable {
     private final Set<SimulatedServer> lost = new LinkedHashSet<>();
     private final Set<SimulatedServer> paused = new LinkedHashSet<>();
     private final Map<SimulatedServer, FolderCopy> snapshots = new LinkedHashMap<>();
+    private final List<SimulatedServer> clones = new ArrayList<>();
 
     /** @param more directives of all nodes */
     Site(Path folders, Setting setting, int nodeTimeoutMs, int count, int replicas, List<String> more) throws IOException {
@@ -213,6 +214,19 @@ final class Site implements AutoCloseable {
         }
     }
 
+    /** Starts a copy of a machine at another address. No application knows it. */
+    SimulatedServer startClone(SimulatedServer original) throws IOException {
+        SimulatedServer clone = new SimulatedServer(folders, directives);
+        original.copyFolder().writeTo(clone.folder());
+        clones.add(clone);
+        clone.start();
+        return clone;
+    }
+
+    List<SimulatedServer> clones() {
+        return clones;
+    }
+
     boolean isLost(SimulatedServer server) {
         return lost.contains(server);
     }
@@ -276,5 +290,6 @@ final class Site implements AutoCloseable {
     @Override
     public void close() {
         servers().forEach(server -> kill(server, false));
+        clones.forEach(clone -> kill(clone, false));
     }
 }

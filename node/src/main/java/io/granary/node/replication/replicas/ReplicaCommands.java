@@ -46,6 +46,7 @@ public final class ReplicaCommands {
     private final PeerProtection protection;
     private final OlderReplicas older;
     private final ForgottenReplicas forgotten;
+    private final DuplicateReplicas duplicates;
     private final Consumer<FeatureLevel> librariesCheck;
     private final NodeLog log;
     /** The attribute of a connection that stores what its client has told with REPLCONF. */
@@ -58,12 +59,13 @@ public final class ReplicaCommands {
      */
     public ReplicaCommands(
             Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, ForgottenReplicas forgotten,
-            Consumer<FeatureLevel> librariesCheck, NodeLog log) {
+            DuplicateReplicas duplicates, Consumer<FeatureLevel> librariesCheck, NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
         this.older = older;
         this.forgotten = forgotten;
+        this.duplicates = duplicates;
         this.librariesCheck = librariesCheck;
         this.log = log;
     }
@@ -180,6 +182,7 @@ public final class ReplicaCommands {
         if (replicas.refuses(terms)) {
             throw new CommandException("NOMASTERLINK Can't SYNC while a replica may have more data than its master");
         }
+        duplicates.requireOriginal(session.profile().host(), terms);
         if (replicas.isOfEndedPair(terms)) {
             throw Errors.err("This cluster belongs to no pair");
         }

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -192,6 +193,10 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     /** The node ID of the replica and its session; null if it has not told them. */
     public WriteQuorum.@Nullable Follower identity() {
         return terms.identity();
+    }
+
+    boolean isFrom(InetAddress host, int listeningPort) {
+        return host.equals(session.profile().host()) && listeningPort == port();
     }
 
     /** Whether both replicas have told the same node ID. Only Granary tells it, and only in a cluster. */
