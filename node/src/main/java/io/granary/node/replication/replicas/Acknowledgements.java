@@ -50,7 +50,7 @@ public final class Acknowledgements {
     public int reached(long offset) {
         int count = 0;
         for (ReplicaProgress each : replicas.get()) {
-            if (each.isOnline() && each.ackedOffset() >= offset) {
+            if (each.isOnline() && each.hasAcknowledged() && each.ackedOffset() >= offset) {
                 count++;
             }
         }
@@ -61,7 +61,7 @@ public final class Acknowledgements {
     public int reachedOnDisk(long offset) {
         int count = 0;
         for (ReplicaProgress each : replicas.get()) {
-            if (each.isOnline() && each.fsyncedOffset() >= offset) {
+            if (each.isOnline() && each.hasAcknowledged() && each.fsyncedOffset() >= offset) {
                 count++;
             }
         }

@@ -533,6 +533,11 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     @Override
+    public boolean hasAcknowledged() {
+        return acknowledged;
+    }
+
+    @Override
     public boolean isLoading() {
         return loading;
     }

@@ -3,8 +3,11 @@ package io.granary.node.replication.replicas;
 /** The acknowledged offsets and the state of a replica. */
 interface ReplicaProgress {
 
-    /** Whether the replica has loaded its snapshot and is sent the log. */
+    /** Whether the replica was sent its whole snapshot, or needs none. */
     boolean isOnline();
+
+    /** Whether the replica has acknowledged an offset. Before that, it may lack even the data of offset 0. */
+    boolean hasAcknowledged();
 
     /** Whether the replica is loading its first data. Then it sends signs of life, but no offset. */
     boolean isLoading();

@@ -60,6 +60,22 @@ class AcknowledgementTest {
         }
     }
 
+    /** Such a write has the offset 0, because the log begins with the first replica. */
+    @Test
+    void aWriteBeforeTheFirstReplicaCountsOnlyWhenTheReplicaHasLoadedIt() {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection writer = Connection.raw(server);
+                TestReplica replica = TestReplica.to(server.port()).introduced()) {
+            writer.cli("SET", "a", "1");
+            replica.ask("PSYNC", "?", "-1");
+            replica.snapshot();
+            Primaries.awaitOnline(server);
+            assertThat(writer.cli("WAIT", "1", "20")).isEqualTo("(integer) 0");
+            assertThat(writer.cli("WAITAOF", "0", "1", "20")).endsWith("2) (integer) 0");
+            replica.say("REPLCONF", "ACK", "1000");
+            assertThat(writer.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
+        }
+    }
+
     /**
      * The primary sends the replication log only after the replica's first acknowledgement. Until then, both clients can share one
      * REPLCONF GETACK.

@@ -20,6 +20,11 @@ class AcknowledgementsTest {
     private record Replica(boolean isOnline, boolean isLoading, long ackedOffset, long lagSeconds)
             implements ReplicaProgress {
 
+        @Override
+        public boolean hasAcknowledged() {
+            return !isLoading();
+        }
+
         Replica(boolean isOnline, long ackedOffset, long lagSeconds) {
             this(isOnline, false, ackedOffset, lagSeconds);
         }
