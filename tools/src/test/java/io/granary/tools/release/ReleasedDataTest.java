@@ -31,6 +31,7 @@ final class ReleasedDataTest {
 
     private static final Path FILES = Path.of("src/test/resources/release-0.1.0");
     private static final Path PAIR = Path.of("src/test/resources/release-0.3.0");
+    private static final Path SHARD = Path.of("src/test/resources/release-0.4.0");
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
@@ -97,9 +98,9 @@ final class ReleasedDataTest {
     @Simulated
     @Tag("system")
     void aPairOfSitesWithThePromiseOpensItsFolders() throws IOException {
-        TrialNode primary = ofPair("primary", 14811);
-        TrialNode replica = ofPair("replica", 14812);
-        TrialNode standby = ofPair("standby", 14813);
+        TrialNode primary = nodeOf(PAIR, "primary", 14811, "yes");
+        TrialNode replica = nodeOf(PAIR, "replica", 14812, "yes");
+        TrialNode standby = nodeOf(PAIR, "standby", 14813, "yes");
         List<TrialNode> nodes = List.of(primary, replica, standby);
         ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
         try {
@@ -128,18 +129,38 @@ final class ReleasedDataTest {
         }
     }
 
+    @Simulated
+    @Tag("system")
+    void aShardWithSnapshotsOpensItsFolders() throws IOException {
+        TrialNode primary = nodeOf(SHARD, "primary", 14822, "no");
+        TrialNode replica = nodeOf(SHARD, "replica", 14821, "no");
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
+        try {
+            primary.start();
+            replica.start();
+            soon.until(() -> primary.ask("DEL", "absent").equals("0"));
+            ReleasedKeys.assertIntact(primary.address(), 0);
+            soon.until(() -> replica.info("replication").text("master_link_status").equals("up"));
+            assertThat(replica.ask("DBSIZE")).isEqualTo(primary.ask("DBSIZE"));
+            assertThat(replica.ask("ACL", "DRYRUN", "shop", "GET", "shop:1")).isEqualTo("OK");
+        } finally {
+            primary.kill();
+            replica.kill();
+        }
+    }
+
     private static TrialNode leader(TrialNode primary, TrialNode replica) throws IOException {
         return primary.info("replication").text("role").equals("master") ? primary : replica;
     }
 
-    private TrialNode ofPair(String name, int port) throws IOException {
-        try (Stream<Path> files = Files.walk(PAIR.resolve(name))) {
+    private TrialNode nodeOf(Path release, String name, int port, String appendOnly) throws IOException {
+        try (Stream<Path> files = Files.walk(release.resolve(name))) {
             for (Path file : files.toList()) {
-                Files.copy(file, folder.resolve(PAIR.relativize(file)));
+                Files.copy(file, folder.resolve(release.relativize(file)));
             }
         }
         return new TrialNode(SimulatedMachine.GRANARY, port, folder.resolve(name),
-                List.of("--cluster-enabled", "yes", "--appendonly", "yes", "--cluster-shared", "users functions settings"));
+                List.of("--cluster-enabled", "yes", "--appendonly", appendOnly, "--cluster-shared", "users functions settings"));
     }
 
     @Test
