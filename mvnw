@@ -7,8 +7,8 @@ properties=$root/.mvn/wrapper/maven-wrapper.properties
 
 JAVA25_HOME=$("$root/bin/jdk25") || exit 1
 export JAVA25_HOME JAVA_HOME="$JAVA25_HOME"
-# Java 25 would warn of what the libraries of Maven do.
-export MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+# Java 25 would warn of what the libraries of Maven do. The compiler needs a large heap, also if the user's options name a small one.
+export MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-} -Xms1g -Xmn700m -Xmx3g"
 . "$root/bin/launcher.sh"
 drop_collectors
 

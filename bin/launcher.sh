@@ -14,7 +14,7 @@ locate() {
 }
 
 is_current() {
-    [ -z "$profile" ] || [ -f "$dist/lib/aot.release" ] || return 1
+    [ -z "$profile" ] || { [ -f "$dist/granary.cdx.json" ] && [ -f "$dist/lib/aot.release" ]; } || return 1
     [ -f "$dist/lib/built" ] && [ -z "$(find "$home/pom.xml" "$home"/*/pom.xml "$home"/*/src/main "$home"/bin "$home"/tools/src/assembly \
         -newer "$dist/lib/built" 2>/dev/null | head -n 1)" ]
 }
@@ -69,7 +69,19 @@ build() {
     fi
     rm -rf "$lock"
     trap - EXIT INT TERM
-    [ -n "$profile" ] || echo "granary: built. Nodes start faster after the full build: ./mvnw package -Pfull -Dmaven.test.skip=true" >&2
+    [ -n "$profile" ] || echo "granary: built. For servers and benchmarks, make the full build: ./mvnw package -Pfull -Dmaven.test.skip=true" >&2
+}
+
+# train_once: gives the build of a checkout the AOT caches of a short training run. Without them, six nodes need twice the time for their
+# start and for their first failover. A training that has failed is not repeated.
+train_once() {
+    [ "$home" != "$dist" ] && [ -z "${GRANARY_NO_BUILD:-}" ] && [ -w "$dist/lib" ] || return 0
+    [ ! -f "$dist/lib/aot.release" ] && [ ! -f "$dist/lib/trained" ] || return 0
+    echo "granary: recording the classes of a start and a failover, once for this build" >&2
+    choose_java granary
+    "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$(class_path "$dist/lib" "$dist/lib/tools")" \
+        io.granary.tools.aot.AotTraining "$dist" --short >&2 </dev/null || :
+    touch "$dist/lib/trained"
 }
 
 # class_path FOLDER ...: prints the jars in these folders. Their order is the same on every machine, which the AOT cache requires.

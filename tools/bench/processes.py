@@ -39,12 +39,12 @@ def version(program):
 
 @functools.cache
 def fully_built(program):
-    """Returns the program. Refuses a checkout of Granary without the AOT cache, because no server runs such a build."""
+    """Returns the program. Refuses a checkout of Granary without the runtime and the AOT cache that servers have."""
     home = pathlib.Path(program).resolve().parent.parent
     if pathlib.Path(program).name == "granary-server" and (home / "pom.xml").exists():
         version(program)  # after a change of the sources, the launcher replaces the build
-        if not (home / "target/dist/lib/granary-server.aot").exists():
-            raise SystemExit(f"{home} has no AOT cache. Run ./mvnw package -Pfull -Dmaven.test.skip=true there")
+        if not all((home / "target/dist" / part).exists() for part in ("runtime", "lib/granary-server.aot")):
+            raise SystemExit(f"{home} lacks the full build. Run ./mvnw package -Pfull -Dmaven.test.skip=true there")
     return program
 
 

@@ -22,6 +22,9 @@ import java.util.concurrent.CompletionException;
  * The training run for the JVM's AOT caches. It runs a finished distribution for a short time, and stores an AOT cache for each
  * launcher in the distribution's lib folder. A distribution without the caches works, but starts more slowly. So errors are only
  * reported.
+ *
+ * <p>With {@code --short} after the folder, the run leaves out the load. Its caches then have the classes of a start and of a failover,
+ * but no profiles of commands.
  */
 public final class AotTraining {
 
@@ -38,17 +41,19 @@ public final class AotTraining {
 
     private final Path dist;
     private final Path stage;
+    private final boolean withLoad;
 
-    private AotTraining(Path dist, Path stage) {
+    private AotTraining(Path dist, Path stage, boolean withLoad) {
         this.dist = dist;
         this.stage = stage;
+        this.withLoad = withLoad;
     }
 
     public static void main(String[] arguments) throws IOException {
         Path dist = Path.of(arguments[0]).toAbsolutePath();
         Path stage = Files.createTempDirectory("granary-training");
         try {
-            new AotTraining(dist, stage).play();
+            new AotTraining(dist, stage, !List.of(arguments).contains("--short")).play();
             remove(stage);
         } catch (IOException e) {
             System.out.println("No AOT cache, the launchers will start slower. The logs are in " + stage + ". The reason: "
@@ -75,21 +80,14 @@ public final class AotTraining {
         Path data = stage.resolve("data");
         Process cli = launch(Integer.toString(port), data.toString());
         LocalCluster cluster = LocalCluster.of(data, port, 1);
-        try {
+        try (ClusterScene scene = new ClusterScene(Address.local(port), dist, stage, SECONDS)) {
             if (!Deadline.inSeconds(SECONDS).await(() -> !cli.isAlive()) || cli.exitValue() != 0) {
                 throw new IOException(Files.readString(stage.resolve("cli.out")).strip());
             }
-            try (Connection connection = Connection.open(Address.local(port), ASK_TIMEOUT_MS)) {
-                if (!Deadline.inSeconds(SECONDS).await(() -> connection.text("INFO", "server").contains("rehearsing:0"))) {
-                    throw new IOException("the rehearsal does not end");
-                }
-                Cast.playAt(port, ROUNDS);
-                connection.call("MEMORY", "PURGE");
-                playReplica(connection, Address.local(port));
+            if (withLoad) {
+                playLoad(port);
             }
-            try (ClusterScene scene = new ClusterScene(Address.local(port), dist, stage, Deadline.inSeconds(SECONDS))) {
-                scene.play();
-            }
+            scene.play();
         } finally {
             cluster.stop(Deadline.inSeconds(SECONDS));
         }
@@ -100,6 +98,17 @@ public final class AotTraining {
         Path runtime = dist.resolve("runtime");
         Path java = Files.exists(runtime) ? runtime : Path.of(System.getProperty("java.home"));
         Files.copy(java.resolve("release"), dist.resolve("lib/aot.release"), StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private static void playLoad(int port) throws IOException {
+        try (Connection connection = Connection.open(Address.local(port), ASK_TIMEOUT_MS)) {
+            if (!Deadline.inSeconds(SECONDS).await(() -> connection.text("INFO", "server").contains("rehearsing:0"))) {
+                throw new IOException("the rehearsal does not end");
+            }
+            Cast.playAt(port, ROUNDS);
+            connection.call("MEMORY", "PURGE");
+            playReplica(connection, Address.local(port));
+        }
     }
 
     /**
@@ -147,7 +156,7 @@ public final class AotTraining {
         ProcessBuilder builder = new ProcessBuilder(words)
                 .redirectErrorStream(true).redirectOutput(stage.resolve("cli.out").toFile());
         builder.environment().put("GRANARY_AOT_OUTPUT", stage.toString());
-        builder.environment().remove("GRANARY_REHEARSAL");
+        builder.environment().put("GRANARY_REHEARSAL", withLoad ? "yes" : "no");
         builder.environment().put("JAVA25_HOME", System.getProperty("java.home"));
         return builder.start();
     }

@@ -31,14 +31,14 @@ final class ClusterScene implements AutoCloseable {
     private static final int VISITS = 300;
 
     private final Address node;
-    private final Deadline deadline;
+    private final int stepSeconds;
     private final List<Partner> partners = new ArrayList<>();
     private final List<SteadyWriter> writers = new ArrayList<>();
 
     /** Starts the other two nodes of the cluster, in folders of their own. */
-    ClusterScene(Address node, Path dist, Path stage, Deadline deadline) throws IOException {
+    ClusterScene(Address node, Path dist, Path stage, int stepSeconds) throws IOException {
         this.node = node;
-        this.deadline = deadline;
+        this.stepSeconds = stepSeconds;
         for (int i = 0; i < PARTNERS; i++) {
             partners.add(Partner.start(dist, stage));
         }
@@ -131,13 +131,13 @@ final class ClusterScene implements AutoCloseable {
     /** Repeats a request until it has had its effect. A node refuses to move slots that are already on their way. */
     private void insist(String what, Deadline.Step request, Deadline.Condition done) throws IOException {
         request.take();
-        if (!deadline.await(done, ATTEMPT_SECONDS, request)) {
+        if (!Deadline.inSeconds(stepSeconds).await(done, ATTEMPT_SECONDS, request)) {
             throw new IOException("waited in vain for " + what);
         }
     }
 
     private void await(String what, Deadline.Condition condition) throws IOException {
-        if (!deadline.await(condition)) {
+        if (!Deadline.inSeconds(stepSeconds).await(condition)) {
             throw new IOException("waited in vain for " + what);
         }
     }

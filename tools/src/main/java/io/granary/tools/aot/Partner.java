@@ -13,10 +13,13 @@ record Partner(Address address, Process process) {
     static Partner start(Path dist, Path stage) throws IOException {
         Address address = Address.local(NodePorts.next());
         Path folder = Files.createDirectories(stage.resolve("partner-" + address.port()));
-        Process process = new ProcessBuilder(dist.resolve("bin/granary-server").toString(),
+        ProcessBuilder builder = new ProcessBuilder(dist.resolve("bin/granary-server").toString(),
                 "--port", Integer.toString(address.port()), "--bind", address.host(), "--dir", folder.toString(),
                 "--cluster-enabled", "yes", "--rehearsal", "no", "--save", "", "--repl-diskless-sync-delay", "0")
-                .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
+                .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile());
+        // the second compiler would take the cores from the trained node
+        builder.environment().put("JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        Process process = builder.start();
         process.getOutputStream().close();
         return new Partner(address, process);
     }

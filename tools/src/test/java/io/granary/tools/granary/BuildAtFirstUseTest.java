@@ -24,7 +24,7 @@ class BuildAtFirstUseTest {
             [ ! -f broken ] || { echo '[ERROR] Slot.java: cannot find symbol'; exit 1; }
             mkdir -p target/dist/lib
             touch target/dist/lib/built
-            case $* in *-Pfull*) touch target/dist/lib/aot.release ;; esac
+            case $* in *-Pfull*) touch target/dist/lib/aot.release target/dist/granary.cdx.json ;; esac
             """;
 
     private Path checkout;
