@@ -96,6 +96,8 @@
     <granary.full-build>none</granary.full-build>
     <!-- With -Pchecks, or if Maven runs on an older Java, each module gets a new javac. It usually runs too short for the second compiler of the JVM. -->
     <granary.javac.level>1</granary.javac.level>
+    <!-- The profile "coverage" sets this during the build. -->
+    <granary.test.agent/>
     <granary.test.heap>1g</granary.test.heap>
     <!-- The JVMs for the tests of a module. Each further JVM compiles the same code again, and warms up its own simulator. -->
     <granary.test.forks>1</granary.test.forks>
@@ -474,7 +476,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+            <argLine>@{granary.test.agent} ${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
             <forkCount>${granary.test.forks}</forkCount>
             <groups>(${granary.tags}) &amp; !optimized</groups>
             <systemPropertyVariables>
@@ -877,6 +879,28 @@
             <configuration>
               <publishingServerId>central</publishingServerId>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- ./mvnw verify -Pcoverage: shows the code that no test runs. A later run with -Pcoverage,system adds its tests to the report. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.14</version>
+            <executions>
+              <execution>
+                <goals><goal>prepare-agent</goal><goal>report</goal></goals>
+                <configuration>
+                  <propertyName>granary.test.agent</propertyName>
+                  <includes><include>io/granary/**</include></includes>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
