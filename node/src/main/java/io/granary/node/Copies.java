@@ -40,7 +40,7 @@ record Copies(
             return view == null ? null : view.myself();
         }, () -> storage.history().ids().id());
         Replication replication = new Replication(
-                storage.history(), keyspace, condition, peers.connector(), persistence.loading(), obsoleteFiles, ids, clock, log,
+                storage.history(), keyspace, condition, peers.connector(), persistence, obsoleteFiles, ids, clock, log,
                 base.faults(), configuration);
         AppendOnlyFile appendOnlyFile = new AppendOnlyFile(
                 base.surroundings().disk(), persistence, replication, keyspace, condition, node::gate, ids, clock, log,
@@ -68,6 +68,8 @@ record Copies(
             replication.onDiskChanged();
         });
         replication.onDisk(() -> appendOnlyFile.enabled() ? appendOnlyFile.syncedOffset() : -1, appendOnlyFile::syncsEachWrite);
+        replication.dataset().storeIn(
+                file -> appendOnlyFile.adopt(file) ? appendOnlyFile : persistence.saves().adopt(file) ? persistence.loading() : null);
         replication.dataset().onHistoryChange(replicas::disconnectAll);
         replication.dataset().onReplaced(persistence.saves()::replaced);
         replication.dataset().onReplaced(clients.tracking()::flushed);

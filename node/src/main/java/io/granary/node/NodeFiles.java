@@ -35,6 +35,7 @@ final class NodeFiles {
 
     /** Loads the data from the files and continues the replication history to which the files belong. */
     void load(boolean ofReplica) throws StartFailure {
+        rdb.removeLeftovers();
         if (appendOnlyFile.hasFiles()) {
             appendOnlyFile.load(this::client, ofReplica, node.base().shutdown()::isRequested);
             return;

@@ -3,6 +3,7 @@ package io.granary.node.aof;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.RdbForm;
 import io.granary.node.snapshot.RdbStream;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
@@ -102,6 +103,24 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         if (stream == null) {
             // another snapshot was faster
             state.rewriteOver();
+        }
+    }
+
+    /** A rewrite whose base file exists already. */
+    void adopt(ActiveAof aof, ReceivedFile base) throws IOException {
+        AofRewrite rewrite = new AofRewrite(aof, state, disk, log, "rdb", this);
+        try {
+            base.moveTo(rewrite.begin());
+            rewrite.cut();
+            rewrite.written(base.length());
+        } catch (IOException reason) {
+            rewrite.failed(reason);
+            throw reason;
+        } finally {
+            rewrite.over();
+        }
+        if (!settings.baseSuffix().equals("rdb")) {
+            schedule.request();
         }
     }
 

@@ -14,6 +14,7 @@ import io.granary.node.replication.ReplicationLog;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
 import io.granary.persistence.aof.AofManifest.Part;
@@ -327,6 +328,23 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
             schedule.cancel();
             onDisabled.run();
         }
+    }
+
+    /**
+     * Makes the snapshot that has replaced the data the base file. Returns false if the append-only file is off. Snapshots must be barred,
+     * and the replication log must stay at the offset of this one.
+     */
+    public synchronized boolean adopt(ReceivedFile base) throws IOException {
+        ActiveAof aof = active;
+        if (aof == null || !state.enabled()) {
+            return false;
+        }
+        while (aof.writer().turning() && !closed) {
+            wake();
+            pause();
+        }
+        rewrites.adopt(aof, base);
+        return true;
     }
 
     // ---- what clients ask ----

@@ -138,8 +138,9 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         roles.execute(() -> {
             obsolete.confirmed();
             replicas.expectAfterPromotion();
-            replication.lead(epoch);
-            done.run();
+            if (replication.lead(epoch, roles::isShutdown)) {
+                done.run();
+            }
         });
     }
 

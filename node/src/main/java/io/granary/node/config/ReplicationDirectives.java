@@ -1,6 +1,5 @@
 package io.granary.node.config;
 
-import static io.granary.node.config.Directive.choice;
 import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.of;
@@ -30,8 +29,9 @@ final class ReplicationDirectives {
             Directive.of("repl-diskless-load", new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled"), "swapdb",
                     "How a replica takes a full sync. `swapdb`: it loads in memory beside the old data, which it "
                             + "serves until the new are complete; needs the memory of both. `disabled`: it stores the "
-                            + "snapshot in a file without a name in `dir`, serving the old data meanwhile, and reads it "
-                            + "through; when it is whole, the old data are freed and the file is loaded, while clients get "
+                            + "snapshot in a file in `dir`, serving the old data meanwhile, and reads it "
+                            + "through; when it is whole and fits into memory, it replaces the data and the files of the node, "
+                            + "and is loaded, while a failover waits and clients get "
                             + "`-LOADING`; needs the memory of one, and disk space. `on-empty-db`: as `disabled`, but a "
                             + "replica without keys loads at once, without a file. A snapshot that breaks off, is damaged "
                             + "or holds what this version does not have leaves the old data as they are, whatever is "

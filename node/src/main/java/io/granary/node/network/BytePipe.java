@@ -60,11 +60,9 @@ public final class BytePipe implements ReadableByteChannel {
 
     // ---- the reading thread's end ----
 
-    /** Throws an exception with the reason if {@link #fail} was called, even after {@link #end}. */
-    public synchronized void requireWhole() throws IOException {
-        if (broken != null) {
-            throw new IOException(broken);
-        }
+    /** Whether {@link #fail} was called, even after {@link #end}. */
+    public synchronized boolean hasFailed() {
+        return broken != null;
     }
 
     @Override

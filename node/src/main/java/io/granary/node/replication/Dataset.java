@@ -4,11 +4,14 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Data and history are replaced together, while the locks of all slots are held. So a thread that holds any of these locks sees
  * both as they were before the change, or both as they are after it. This node's replicas are told when the locks are released,
  * because they have to ask again where they may continue.
+ *
+ * <p>A replica always has one complete copy, and the history is that of this copy. Usually the copy is in memory. From {@link #claim} to
+ * {@link #fill} it is a checked file, and the node cannot become a primary.
  */
 public final class Dataset {
 
@@ -36,7 +42,10 @@ public final class Dataset {
     private final List<Runnable> onReplaced = new CopyOnWriteArrayList<>();
     private final List<Consumer<SlotSet>> onSwap = new CopyOnWriteArrayList<>();
 
+    private DataFiles dataFiles = _ -> null;
+
     private volatile boolean synced;
+    private volatile boolean inFile;
     /**
      * The replication ID and offset of the file that this primary was started with. Null if there was no such file, or once this
      * node has become a replica or was elected anew.
@@ -80,6 +89,11 @@ public final class Dataset {
         onReplaced.add(told);
     }
 
+    /** Sets the files that keep a snapshot which this node has received as a file. */
+    public void storeIn(DataFiles kept) {
+        dataFiles = kept;
+    }
+
     private void tell(String change) {
         onHistoryChange.forEach(told -> told.accept(change));
     }
@@ -113,9 +127,14 @@ public final class Dataset {
         return synced;
     }
 
-    /** Whether there are data to continue from. False if the data were deleted for a full sync that is not complete yet. */
+    /** Whether the data are in memory. */
     boolean present() {
         return !condition.emptied();
+    }
+
+    /** Whether the only copy is a file that is being loaded. */
+    boolean inFile() {
+        return inFile;
     }
 
     private void select(int database) {
@@ -201,20 +220,60 @@ public final class Dataset {
 
     // ---- what a primary sends, and DEBUG; takes the locks ----
 
-    /** Deletes data and history to make room for those of the primary, if the link is still the current one. */
-    boolean makeRoom(BooleanSupplier current) {
+    /**
+     * Makes a checked file the copy of this node, if the link is still the current one. The node deletes its data, and takes the history of
+     * the file. No client and no snapshot may read the data before {@link #fill} or {@link #lose}.
+     */
+    boolean claim(BooleanSupplier current, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync place) {
+        onReplacing.forEach(Runnable::run);
+        boolean continues = continues(place);
+        ReplicationPoint point = content.point();
+        boolean claimed = replace(current, () -> {
+            condition.emptied(true);
+            keyspace.replaceBy(keyspace.shadow(), clock.unixMs());
+            follow(point, content.ownedSlots(), place);
+            inFile = true;
+        });
+        if (!claimed) {
+            return false;
+        }
+        // a restart knows only what the file itself says
+        boolean named = point != null && point.id().equals(place.id()) && point.offset() == place.offset();
+        ObsoleteFiles.Files renewed = named ? keep(file) : null;
+        if (!continues) {
+            files.replacingAllBut(renewed);
+        }
+        return true;
+    }
+
+    private ObsoleteFiles.@Nullable Files keep(ReceivedFile file) {
+        try {
+            return dataFiles.adopt(file);
+        } catch (IOException reason) {
+            log.warning("MASTER <-> REPLICA sync: The snapshot cannot be kept, and will be saved after the load: " + DiskReason.of(reason));
+            return null;
+        }
+    }
+
+    /** The claimed file is loaded. Its link may have ended meanwhile. */
+    void fill(ShadowLoad data) {
+        data.swapIn(() -> {
+            condition.filled();
+            inFile = false;
+        });
+    }
+
+    /** The files of this replica cannot be loaded. It has no data and no history until its next full sync. */
+    void lose() {
         keyspace.lockAll();
         try {
-            if (!current.getAsBoolean()) {
-                return false;
-            }
-            condition.emptied(true);
             empty();
+            condition.emptied(true);
+            inFile = false;
         } finally {
             keyspace.unlockAll();
         }
-        tell("all data of this node make room for its master's");
-        return true;
+        tell("this node has no data");
     }
 
     /** Deletes data and history for good. The replicas of this node need a full sync. */
@@ -266,15 +325,14 @@ public final class Dataset {
     boolean swapIn(BooleanSupplier current, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
         onReplacing.forEach(Runnable::run);
         boolean marked = !continues(place) && files.replacing();
-        if (!replace(current, data, rdb, place)) {
-            if (marked) {
-                files.keep();
-            }
-            return false;
+        boolean swapped = replace(current, () -> data.swapIn(() -> {
+            follow(rdb.replication(), data.ownedSlots(), place);
+            condition.filled();
+        }));
+        if (marked && !swapped) {
+            files.keep();
         }
-        tell("all data of this node were replaced by its master's");
-        onReplaced.forEach(Runnable::run);
-        return true;
+        return swapped;
     }
 
     /** Whether the data of this node are the beginning of the new data. */
@@ -282,25 +340,27 @@ public final class Dataset {
         return history.hasHistory() && history.ids().id().equals(place.id()) && history.offset() <= place.offset();
     }
 
-    private boolean replace(BooleanSupplier current, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
+    private boolean replace(BooleanSupplier current, Runnable change) {
         keyspace.lockAll();
         try {
             if (!current.getAsBoolean()) {
                 return false;
             }
-            data.swapIn(() -> {
-                ReplicationPoint point = rdb.replication();
-                history.follow(ReplicationIds.of(place.id()).inheriting(point == null ? "" : point.ancestors()), place.offset());
-                select(point == null ? 0 : point.database());
-                synced = true;
-                condition.filled();
-                files.replaced();
-                onSwap.forEach(told -> told.accept(data.ownedSlots()));
-            });
-            return true;
+            change.run();
         } finally {
             keyspace.unlockAll();
         }
+        tell("all data of this node were replaced by its master's");
+        onReplaced.forEach(Runnable::run);
+        return true;
+    }
+
+    private void follow(@Nullable ReplicationPoint point, SlotSet ownedSlots, Handshake.Step.FullSync place) {
+        history.follow(ReplicationIds.of(place.id()).inheriting(point == null ? "" : point.ancestors()), place.offset());
+        select(point == null ? 0 : point.database());
+        synced = true;
+        files.replaced();
+        onSwap.forEach(told -> told.accept(ownedSlots));
     }
 
     /** This node has restarted, and knows no other one. To be called before its files are loaded. */

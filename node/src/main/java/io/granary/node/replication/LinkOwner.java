@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import io.granary.gossip.CountedReplicas;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.snapshot.LoadedRdb;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import java.lang.foreign.MemorySegment;
 
@@ -32,8 +33,8 @@ interface LinkOwner {
 
     NodeThreads threads();
 
-    /** Deletes this node's data. Returns false if the link is no longer the current one. Called by the loading thread. */
-    boolean makeRoom(PrimaryLink link);
+    /** Makes a checked file this node's copy. Returns false if the link is no longer the current one. Called by the loading thread. */
+    boolean claim(PrimaryLink link, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync place);
 
     /**
      * Replaces this node's data by a snapshot. Returns false if the link is no longer the current one. Called by the loading

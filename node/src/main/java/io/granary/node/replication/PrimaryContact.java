@@ -51,11 +51,15 @@ final class PrimaryContact {
         downSinceNanos = clock.nanos();
     }
 
+    /** A snapshot is about to replace the data. The primary may have sent a newer list of the counted replicas before it. */
+    void replacing() {
+        counted = null;
+    }
+
     /** A full sync is complete. The primary may have failed while the data were loaded, so the data are as old as its last message. */
     void loaded(long silentMs) {
         up();
-        // the primary may have sent a newer list before the snapshot
-        counted = null;
+        replacing();
         downSinceNanos = clock.nanos() - TimeUnit.MILLISECONDS.toNanos(silentMs);
     }
 

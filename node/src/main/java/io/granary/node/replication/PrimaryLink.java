@@ -4,6 +4,7 @@ import io.granary.node.dispatch.StreamException;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.SocketReason;
 import io.granary.node.snapshot.LoadedRdb;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.HeldLongException;
@@ -370,8 +371,8 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     }
 
     @Override
-    public boolean makeRoom() {
-        return owner.makeRoom(this);
+    public boolean claim(ReceivedFile file, ReceivedFile.Content content) {
+        return owner.claim(this, file, content, Objects.requireNonNull(place));
     }
 
     @Override

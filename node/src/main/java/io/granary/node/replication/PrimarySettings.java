@@ -6,7 +6,6 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.TextSetting;
 import io.granary.node.network.Login;
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -108,11 +107,6 @@ final class PrimarySettings {
     /** While a snapshot is loaded, clients are still served until so many bytes were read. */
     long unnoticedBytes() {
         return unnoticedBytes.value();
-    }
-
-    /** The directory for files. */
-    Path folder() {
-        return Path.of(configuration.text("dir").value());
     }
 
     boolean announced() {

@@ -9,11 +9,12 @@ import io.granary.node.dispatch.ParallelFigures;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
-import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.node.snapshot.Persistence;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Uncaught;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -42,6 +44,7 @@ public final class Replication implements AutoCloseable {
 
     /** How long to wait for the end of links when the node stops, in seconds. */
     private static final long CLOSE_SECONDS = 30;
+    private static final long LOAD_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Dataset dataset;
     private final Keyspace keyspace;
@@ -76,7 +79,7 @@ public final class Replication implements AutoCloseable {
 
     public Replication(
             ReplicationLog history, Keyspace keyspace, NodeCondition condition,
-            PrimaryConnector connector, Loading loading, ObsoleteFiles files, HistoryIds ids, Clock clock, NodeLog log,
+            PrimaryConnector connector, Persistence persistence, ObsoleteFiles files, HistoryIds ids, Clock clock, NodeLog log,
             Faults faults, Configuration configuration) {
         this.keyspace = keyspace;
         this.condition = condition;
@@ -89,7 +92,7 @@ public final class Replication implements AutoCloseable {
         this.faults = faults;
         dataset = new Dataset(keyspace, history, condition, files, ids, clock, log);
         settings = new PrimarySettings(configuration);
-        intake = new SnapshotIntake(keyspace, condition, loading, connector, settings, log);
+        intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, log);
         settings.onChange(this::refresh);
         settings.onNewCredentials(this::retry);
     }
@@ -298,7 +301,7 @@ public final class Replication implements AutoCloseable {
 
     /** Deletes the data that this replica has loaded from its files, so that it needs a full sync. */
     public void discardOwnData() {
-        dataset.makeRoom(() -> true);
+        dataset.lose();
     }
 
     /**
@@ -329,6 +332,7 @@ public final class Replication implements AutoCloseable {
         } finally {
             keyspace.unlockAll();
         }
+        intake.close();
         executor.shutdownNow();
         try {
             over.get(CLOSE_SECONDS, TimeUnit.SECONDS);
@@ -407,18 +411,47 @@ public final class Replication implements AutoCloseable {
         };
     }
 
-    /** Makes this node a primary. It continues the history under a new ID. For the calling thread see {@link #follow}. */
+    /**
+     * Makes this node a primary. It continues the history under a new ID. For the calling thread see {@link #follow}. Only for commands
+     * that cannot run while the node loads.
+     */
     public void lead() {
-        lead(ReplicationStatus.NO_EPOCH);
+        if (!tryToLead(ReplicationStatus.NO_EPOCH)) {
+            throw Errors.LOADING;
+        }
     }
 
-    /** As {@link #lead()}, for the winner of the election in this epoch. */
-    public void lead(long epoch) {
+    /**
+     * As {@link #lead()}, for the winner of the election in this epoch. It may have won with the offset of a file, so this waits until the
+     * file is loaded. Returns false if it has to stop before.
+     */
+    public boolean lead(long epoch, BooleanSupplier stop) {
+        while (!tryToLead(epoch)) {
+            log.notice("This node becomes a primary when it has loaded its data");
+            while (dataset.inFile()) {
+                if (stop.getAsBoolean()) {
+                    return false;
+                }
+                LockSupport.parkNanos(LOAD_POLL_NANOS);
+            }
+            if (!dataset.synced()) {
+                // the node ends, because the other nodes of its shard would copy the loss
+                throw new IllegalStateException("this node was elected with a snapshot that it could not load");
+            }
+        }
+        return true;
+    }
+
+    /** Returns false while the data are in a file. */
+    private boolean tryToLead(long epoch) {
         keyspace.lockAll();
         try {
             synchronized (this) {
                 if (!isReplica() || closed) {
-                    return;
+                    return true;
+                }
+                if (dataset.inFile()) {
+                    return false;
                 }
                 turnAway();
                 following = null;
@@ -435,6 +468,7 @@ public final class Replication implements AutoCloseable {
         }
         dataset.tellOfNewName();
         onRoleChange.forEach(Runnable::run);
+        return true;
     }
 
     long diskStallMs() {
@@ -494,6 +528,12 @@ public final class Replication implements AutoCloseable {
         refresh();
         if (phase == LinkPhase.SYNC || phase == LinkPhase.CONNECTED) {
             onAnswer.accept(phase == LinkPhase.CONNECTED);
+        }
+    }
+
+    synchronized void replacing(ReplicationClient by) {
+        if (following == by) {
+            contact.replacing();
         }
     }
 

@@ -5,6 +5,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadedRdb;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
@@ -327,23 +328,30 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
-    public boolean makeRoom(PrimaryLink by) {
-        return dataset.makeRoom(() -> current(by));
+    public boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync place) {
+        replication.replacing(this);
+        boolean claimed = dataset.claim(() -> current(by), file, content, place);
+        if (claimed) {
+            hasCopy(by);
+        }
+        return claimed;
     }
 
     @Override
     public boolean swapIn(PrimaryLink by, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
         boolean swapped = dataset.swapIn(() -> current(by), data, rdb, place);
         if (swapped) {
-            synchronized (this) {
-                needsAll = false;
-                faultOffset = -1;
-            }
-            replication.loaded(this, by.silentMs());
-            log.notice("MASTER <-> REPLICA sync: Finished with success, " + rdb.keys() + " keys in " + rdb.bytes()
-                    + " bytes");
+            hasCopy(by);
         }
         return swapped;
+    }
+
+    private void hasCopy(PrimaryLink by) {
+        synchronized (this) {
+            needsAll = false;
+            faultOffset = -1;
+        }
+        replication.loaded(this, by.silentMs());
     }
 
     @Override

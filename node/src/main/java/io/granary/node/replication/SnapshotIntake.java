@@ -7,7 +7,12 @@ import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadNotice;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
+import io.granary.node.snapshot.Persistence;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
+import io.granary.node.snapshot.Snapshots;
+import io.granary.node.snapshot.StoppableChannel;
+import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
@@ -17,9 +22,9 @@ import java.util.concurrent.TimeUnit;
  * Loads the snapshot of a full sync, in the way that {@code repl-diskless-load} demands.
  *
  * <p>One way keeps serving the old data until the new data are complete. This takes the memory of both. The other way first stores
- * the snapshot in a file and reads it once, to check that it is complete and contains only known types. Only then it deletes the
- * old data. This takes disk space instead of memory, and clients wait while the file is loaded. In both ways an incomplete or
- * damaged snapshot changes nothing.
+ * the snapshot in a file and reads it once, to check that it is complete, contains only known types and fits into memory. Then the
+ * file takes the place of the old data ({@link Dataset#claim}), and only a shutdown ends its load. This takes disk space instead of memory,
+ * and clients wait while the file is loaded. In both ways an incomplete or damaged snapshot changes nothing.
  *
  * <p>Clients do not have to wait during the first {@code loading-process-events-interval-bytes} of a load. Redis serves no client
  * while it loads these bytes, so clients of a small database never see the LOADING error and do not expect it. Granary serves the
@@ -32,10 +37,13 @@ final class SnapshotIntake {
 
     private final Keyspace keyspace;
     private final NodeCondition condition;
+    private final Dataset dataset;
     private final Loading loading;
+    private final Snapshots snapshots;
     private final PrimaryConnector connector;
     private final PrimarySettings settings;
     private final NodeLog log;
+    private volatile boolean closed;
 
     /** Where the new data are stored while they arrive. */
     enum Way {
@@ -50,19 +58,26 @@ final class SnapshotIntake {
     /** Decides whether the snapshot is still needed. Called by the loading thread. */
     interface Receiver {
 
-        /** The new data are known to be complete, so the old data may be deleted. Returns whether they were deleted. */
-        boolean makeRoom();
+        /** The file is checked and may replace the old data. Returns whether it did. */
+        boolean claim(ReceivedFile file, ReceivedFile.Content content);
 
         /** The new data are loaded and may replace the old data. Returns whether they did. */
         boolean loaded(ShadowLoad data, LoadedRdb rdb);
     }
 
+    /** What becomes of loaded data. Returns false if they are not needed any more. */
+    private interface Use {
+        boolean of(ShadowLoad data, LoadedRdb rdb) throws IOException;
+    }
+
     SnapshotIntake(
-            Keyspace keyspace, NodeCondition condition, Loading loading, PrimaryConnector connector,
+            Keyspace keyspace, Dataset dataset, NodeCondition condition, Persistence persistence, PrimaryConnector connector,
             PrimarySettings settings, NodeLog log) {
         this.keyspace = keyspace;
         this.condition = condition;
-        this.loading = loading;
+        this.dataset = dataset;
+        loading = persistence.loading();
+        snapshots = persistence.snapshots();
         this.connector = connector;
         this.settings = settings;
         this.log = log;
@@ -76,21 +91,29 @@ final class SnapshotIntake {
      * @throws IOException if the snapshot cannot be used, with the reason
      */
     boolean take(BytePipe pipe, long length, Receiver receiver) throws IOException {
+        Use swap = (data, rdb) -> {
+            pipe.requireEnd();
+            return receiver.loaded(data, rdb);
+        };
         try {
             return switch (settings.loadsHow(isEmpty())) {
                 case BESIDE -> {
                     condition.loadingBeside(true);
-                    yield load(pipe, pipe, length, LoadNotice.BESIDE, receiver);
+                    yield load(pipe, length, LoadNotice.BESIDE, swap);
                 }
                 case ONTO_NOTHING ->
-                    load(new NoticedSource(pipe, settings.unnoticedBytes(), this::haveClientsWait), pipe, length,
-                            LoadNotice.NONE, receiver);
+                    load(new NoticedSource(pipe, settings.unnoticedBytes(), this::haveClientsWait), length, LoadNotice.NONE, swap);
                 case BY_FILE -> takeByFile(pipe, receiver);
             };
         } finally {
             condition.loadingBeside(false);
             condition.loading(false);
         }
+    }
+
+    /** The node shuts down. */
+    void close() {
+        closed = true;
     }
 
     private boolean isEmpty() {
@@ -102,8 +125,7 @@ final class SnapshotIntake {
         loading.notice(LoadNotice.WAIT);
     }
 
-    private boolean load(ReadableByteChannel source, BytePipe pipe, long length, LoadNotice notice, Receiver receiver)
-            throws IOException {
+    private boolean load(ReadableByteChannel source, long length, LoadNotice notice, Use use) throws IOException {
         log.notice("MASTER <-> REPLICA sync: Loading DB in memory"
                 + (notice == LoadNotice.BESIDE ? ", beside the old data" : ""));
         try (ShadowLoad data = loading.shadow(true, notice)) {
@@ -111,29 +133,66 @@ final class SnapshotIntake {
             if (rdb.unread().length > 0) {
                 throw new IOException("there are bytes after the end of the RDB");
             }
-            pipe.requireEnd();
-            return receiver.loaded(data, rdb);
+            boolean used = use.of(data, rdb);
+            if (used) {
+                log.notice("MASTER <-> REPLICA sync: Finished with success, " + rdb.keys() + " keys in " + rdb.bytes() + " bytes");
+            }
+            return used;
         }
     }
 
     private boolean takeByFile(BytePipe pipe, Receiver receiver) throws IOException {
-        try (ReceivedFile file = ReceivedFile.of(pipe, settings.folder())) {
-            if (file.requireLoadable(keyspace.numbers()::hasInFile) < settings.unnoticedBytes()) {
-                return load(file.reading(), pipe, file.length(), LoadNotice.NONE, receiver);
+        try (ReceivedFile file = loading.receive()) {
+            file.fill(pipe);
+            ReceivedFile.Content content = file.check(keyspace.numbers()::hasInFile, pipe::hasFailed);
+            try (ReadableByteChannel source = file.open()) {
+                if (Math.max(content.memoryBytes(), file.length()) < settings.unnoticedBytes()) {
+                    return load(new StoppableChannel(source, pipe::hasFailed), file.length(), LoadNotice.NONE, receiver::loaded);
+                }
+                requireRoom(content.memoryBytes());
+                return replaceBy(file, content, source, receiver);
             }
-            condition.loading(true);
-            if (!everybodyWaits()) {
-                throw new IOException("a command has not ended for " + ROUND_MS_MAX + " ms");
+        }
+    }
+
+    private void requireRoom(long bytes) throws IOException {
+        long moreBytes = bytes - keyspace.usedMemory();
+        if (bytes > keyspace.memory().size() || moreBytes > 0 && !condition.processMemory().hasRoom(moreBytes)) {
+            throw new IOException("the data take at least " + HumanBytes.of(bytes) + ", and do not fit into the memory of this node");
+        }
+    }
+
+    private boolean replaceBy(ReceivedFile file, ReceivedFile.Content content, ReadableByteChannel source, Receiver receiver)
+            throws IOException {
+        condition.loading(true);
+        if (!everybodyWaits()) {
+            throw new IOException("a command has not ended for " + ROUND_MS_MAX + " ms");
+        }
+        try {
+            // a snapshot would show no keys at the offset of the file
+            if (!snapshots.bar()) {
+                throw new IOException("this node shuts down");
             }
             log.notice("MASTER <-> REPLICA sync: Flushing old data");
-            if (!receiver.makeRoom()) {
+            return receiver.claim(file, content) && loadClaimed(source, file.length());
+        } finally {
+            if (dataset.inFile()) {
+                dataset.lose();
+            }
+            snapshots.unbar();
+        }
+    }
+
+    private boolean loadClaimed(ReadableByteChannel source, long length) throws IOException {
+        while (keyspace.reclaim()) {
+            if (closed) {
                 return false;
             }
-            while (keyspace.reclaim()) {
-                pipe.requireWhole();
-            }
-            return load(file.reading(), pipe, file.length(), LoadNotice.WAIT, receiver);
         }
+        return load(new StoppableChannel(source, () -> closed), length, LoadNotice.WAIT, (data, _) -> {
+            dataset.fill(data);
+            return true;
+        });
     }
 
     /**

@@ -12,8 +12,8 @@
  * <li>The replica loads the snapshot into memory while it serves its old data. A thread reads the snapshot from a bounded pipe.
  *     The new data replace the old data when the snapshot is complete and its checksum is right. After any error, the old data
  *     stay. This needs memory for both. If {@code repl-diskless-load} does not allow it, the replica writes the snapshot to a
- *     file and checks it, and only then removes the old data and loads the file ({@code SnapshotIntake}). If the replica has no
- *     data afterwards, it reports this and does not save.
+ *     file and checks it, and only then removes the old data and loads the file ({@code SnapshotIntake}). Meanwhile it claims the
+ *     offset of the file, and a promotion waits. If the load fails, the replica reports that it has no data, and does not save.
  * <li>The stream is applied where its bytes arrive ({@code StreamApplication}), unit by unit: a request, or all from MULTI to
  *     EXEC. The unit's bytes go into the node's own log as they came, under the same locks. So offsets are the same along a
  *     chain, and a replica's replicas continue when it is promoted.

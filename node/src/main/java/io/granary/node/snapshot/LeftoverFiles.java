@@ -11,13 +11,18 @@ import java.util.regex.Pattern;
 /** The temporary files of saves. A process that is killed leaves its file behind, which can be as large as the data. */
 final class LeftoverFiles {
 
-    private static final Pattern NAME = Pattern.compile("temp-(\\d{1,18})\\.rdb");
+    private static final Pattern NAME = Pattern.compile("temp-(?:sync-)?(\\d{1,18})\\.rdb");
 
     private LeftoverFiles() {}
 
     /** The name of a process's RDB file until the save is complete. */
     static String name(long pid) {
         return "temp-" + pid + ".rdb";
+    }
+
+    /** The name of a process's {@link ReceivedFile}. */
+    static String nameOfSync(long pid) {
+        return "temp-sync-" + pid + ".rdb";
     }
 
     /** Removes the files of processes that have ended. Call this before the first save of this process. */

@@ -50,6 +50,11 @@ public final class Loading implements ObsoleteFiles.Files {
 
     // ---- at the start ----
 
+    /** Removes the temporary files of earlier processes. */
+    public void removeLeftovers() {
+        LeftoverFiles.remove(file().toAbsolutePath().getParent(), log);
+    }
+
     /** Whether there is a file to load at the start that is not empty. */
     public boolean hasFile() {
         Path file = file();
@@ -135,7 +140,6 @@ public final class Loading implements ObsoleteFiles.Files {
      */
     public void start(boolean replica, BooleanSupplier stop) throws StartFailure {
         Path file = file();
-        LeftoverFiles.remove(file.toAbsolutePath().getParent(), log);
         long start = clock.nanos();
         try (ReadableByteChannel source = disk.open(file); ShadowLoad load = shadow(replica, LoadNotice.WAIT)) {
             LoadedRdb loaded = load.loadFile(new StoppableChannel(source, stop), disk.size(file));
@@ -259,6 +263,11 @@ public final class Loading implements ObsoleteFiles.Files {
     /** The content of the file that was loaded at the start; null if there was none. */
     public @Nullable LoadedRdb atStart() {
         return atStart;
+    }
+
+    /** The file for a snapshot of the primary. There is one at a time. */
+    public ReceivedFile receive() {
+        return new ReceivedFile(disk, file().toAbsolutePath().resolveSibling(LeftoverFiles.nameOfSync(ProcessHandle.current().pid())));
     }
 
     /**

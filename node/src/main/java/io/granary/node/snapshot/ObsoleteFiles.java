@@ -6,6 +6,7 @@ import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The files of a replica that a full sync has made obsolete.
@@ -56,12 +57,19 @@ public final class ObsoleteFiles {
      * The data of this node will be replaced, and the new data do not continue the files. Returns whether a file was marked that was not
      * marked before.
      */
-    public synchronized boolean replacing() {
+    public boolean replacing() {
+        return replacingAllBut(null);
+    }
+
+    /** As {@link #replacing}, if some files have the new data already. */
+    public synchronized boolean replacingAllBut(@Nullable Files renewed) {
         wrong = false;
         boolean changed = false;
         for (Files files : all) {
             try {
-                if (!files.isObsolete()) {
+                if (files == renewed) {
+                    files.mark(false);
+                } else if (!files.isObsolete()) {
                     files.mark(true);
                     changed = true;
                 }

@@ -2,8 +2,8 @@ package io.granary.node.snapshot;
 
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
-import io.granary.node.config.SavePoints.SavePoint;
 import io.granary.node.config.SavePoints;
+import io.granary.node.config.SavePoints.SavePoint;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
@@ -252,6 +252,23 @@ public final class Saves {
         if (saving != null || hasPoints() || disk.exists(target())) {
             schedule();
         }
+    }
+
+    /**
+     * Makes the snapshot that has {@link #replaced} the data this node's file, in place of a save. Returns false if the node keeps no file.
+     * Snapshots must be barred.
+     */
+    public boolean adopt(ReceivedFile file) throws IOException {
+        if (!hasPoints() && !disk.exists(target())) {
+            return false;
+        }
+        file.moveTo(target());
+        scheduled = false;
+        cutsSaved = cuts.incrementAndGet();
+        flushesSaved = flushes.get();
+        state.updateAndGet(before -> before.saved(clock.unixMs(), changes.getAsLong()));
+        refuseOrAllow();
+        return true;
     }
 
     /** Slots have moved here, and their former owner has deleted their keys. With save points, a save is due until one has them. */

@@ -23,7 +23,8 @@ public final class Snapshots implements AutoCloseable {
     /** Cancels the slot migration that is reading the keyspace now; null if there is none. Changed under the monitor. */
     private volatile Runnable borrower;
     private volatile long lastCopiedBytes;
-    private boolean barred;
+    /** How many calls of {@link #bar} have not been taken back. */
+    private int bars;
     /** Whether no snapshot may begin any more, because the node shuts down or the data may be wrong. */
     private boolean closed;
     /** Whether a save to the file is due. */
@@ -53,7 +54,7 @@ public final class Snapshots implements AutoCloseable {
 
     /** Whether no snapshot can begin now. */
     synchronized boolean busy() {
-        return closed || barred || running();
+        return closed || bars > 0 || running();
     }
 
     /** The running snapshot, or null. */
@@ -177,11 +178,23 @@ public final class Snapshots implements AutoCloseable {
         abort();
     }
 
-    /** Prevents all further snapshots except {@link #streamHere}, cancels the running one and waits for its end. */
-    public void bar() {
+    /**
+     * Prevents all further snapshots except {@link #streamHere}, cancels the running one and waits for its end. Returns false, and cancels
+     * nothing, if they are barred already.
+     */
+    public boolean bar() {
+        synchronized (this) {
+            if (bars++ > 0) {
+                return false;
+            }
+        }
+        endRunning();
+        return true;
+    }
+
+    private void endRunning() {
         Thread last;
         synchronized (this) {
-            barred = true;
             last = thread;
         }
         abort();
@@ -205,9 +218,9 @@ public final class Snapshots implements AutoCloseable {
         }
     }
 
-    /** Allows snapshots again. */
+    /** Takes one call of {@link #bar} back, whatever it has returned. */
     public synchronized void unbar() {
-        barred = false;
+        bars--;
     }
 
     private static void awaitEnd(Thread ending) {
@@ -230,6 +243,6 @@ public final class Snapshots implements AutoCloseable {
         synchronized (this) {
             closed = true;
         }
-        bar();
+        endRunning();
     }
 }

@@ -42,6 +42,10 @@ final class DurableNode extends EmbeddedMachine {
         return id;
     }
 
+    Path folder() {
+        return folder;
+    }
+
     ClusterView view() {
         return node().view();
     }

@@ -119,6 +119,28 @@ class ProtocolSweepTest {
                 .play();
     }
 
+    /** R1 has all acknowledged writes when it deletes its data to load a file. */
+    @Swept
+    void fullSyncThroughAFile() throws IOException {
+        start(LoadingReplicaTest.throughAFile());
+        repeatFullSync(sweep(p1, r1));
+    }
+
+    /** Without files, only one node of the shard may fail. */
+    @Swept
+    void fullSyncThroughAFileWithoutPersistence() throws IOException {
+        start(LoadingReplicaTest.throughAFile("--appendonly", "no"));
+        repeatFullSync(sweep(p1, r1).ofSingleNodes());
+    }
+
+    private void repeatFullSync(Sweep sweep) throws IOException {
+        cluster.await("the snapshot is not small", () -> p1.accepts("SET", "{b}large", "x".repeat(2000)));
+        sweep.after(() -> LoadingReplicaTest.forceFullSync(p1))
+                .step("the full sync begins", () -> p1.ask("INFO", "stats").contains("sync_full:2"))
+                .step("R1 has the data", () -> r1.isInSync() && hasRewritten(r1))
+                .play();
+    }
+
     @Swept
     void rewrite() throws IOException {
         start();

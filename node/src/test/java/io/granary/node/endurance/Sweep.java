@@ -36,7 +36,13 @@ final class Sweep {
         this.cluster = cluster;
         this.writers = writers;
         this.parties = List.of(parties);
-        outages = Outage.of(this.parties, cluster.nodes());
+        outages = new ArrayList<>(Outage.of(this.parties, cluster.nodes()));
+    }
+
+    /** Leaves out the outages of several nodes. */
+    Sweep ofSingleNodes() {
+        outages.removeIf(outage -> outage.first().size() + outage.second().size() > 1);
+        return this;
     }
 
     /** Sets what begins the protocol. It has no moments. */

@@ -204,16 +204,16 @@ class DatasetTest {
     }
 
     @Test
-    void dataThatMakeRoomAreGoneWithTheirHistoryUntilTheNodeLeads() {
+    void dataThatCannotBeLoadedAreGoneWithTheirHistoryUntilTheNodeLeads() {
         putKey();
         dataset.restore(FILE, true);
-        assertThat(dataset.makeRoom(() -> true)).isTrue();
+        dataset.lose();
         assertThat(keyspace.size(0)).isZero();
         assertThat(dataset.present()).isFalse();
         assertThat(dataset.synced()).isFalse();
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(given(0)));
         assertThat(history.hasHistory()).isFalse();
-        assertThat(told).containsExactly("all data of this node make room for its master's");
+        assertThat(told).containsExactly("this node has no data");
         dataset.promoted(ReplicationStatus.NO_EPOCH);
         assertThat(dataset.present()).isTrue();
     }
@@ -222,7 +222,7 @@ class DatasetTest {
     void aLinkThatCountsNoMoreChangesNothing() {
         putKey();
         dataset.restore(FILE, true);
-        assertThat(dataset.makeRoom(() -> false)).isFalse();
+        assertThat(dataset.claim(() -> false, null, null, new Handshake.Step.FullSync(given(9), 5))).isFalse();
         assertThat(dataset.goesOn(() -> false, given(9))).isFalse();
         assertThat(keyspace.size(0)).isEqualTo(1);
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(FILE.id()));

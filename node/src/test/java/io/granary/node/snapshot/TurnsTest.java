@@ -68,8 +68,10 @@ class TurnsTest {
         Path left = Files.createFile(folder.resolve("temp-" + dead + ".rdb"));
         Path another = Files.createFile(folder.resolve("temp-1.rdb"));
         Path own = Files.createFile(folder.resolve("temp-of-mine.rdb"));
-        persistence.loading().start(false, () -> false);
+        Path received = Files.createFile(folder.resolve("temp-sync-" + dead + ".rdb"));
+        persistence.loading().removeLeftovers();
         assertThat(left).doesNotExist();
+        assertThat(received).doesNotExist();
         assertThat(own).exists();
         assertThat(another).exists();
     }

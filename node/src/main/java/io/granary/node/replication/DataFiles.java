@@ -1,0 +1,14 @@
+package io.granary.node.replication;
+
+import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.node.snapshot.ReceivedFile;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** The files from which a node starts, as a full sync sees them. */
+@FunctionalInterface
+public interface DataFiles {
+
+    /** Makes a snapshot of the primary the file that a restart loads. Returns the files that it has replaced; null without persistence. */
+    ObsoleteFiles.@Nullable Files adopt(ReceivedFile snapshot) throws IOException;
+}

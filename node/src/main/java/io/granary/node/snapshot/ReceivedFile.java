@@ -1,0 +1,116 @@
+package io.granary.node.snapshot;
+
+import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.persistence.disk.Disk;
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.SlotSet;
+import io.granary.slots.packed.NativeBytes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** A temporary file with the snapshot of a primary. Closing deletes it, unless it has become a data file of the node. For one thread. */
+public final class ReceivedFile implements AutoCloseable {
+
+    private static final int PART_BYTES = 256 * 1024;
+    /** The bytes between two fsyncs. Dirty pages count for the memory limit of a container. */
+    private static final long SYNC_BYTES = 4 << 20;
+    /** What a key takes at least beside its name and its value: the head of its record, and its place in a table. */
+    private static final int BYTES_OF_KEY = 12;
+
+    private final Disk disk;
+    private final Path path;
+    private long length;
+
+    /**
+     * What a checked file contains.
+     *
+     * @param memoryBytes a low estimate of the memory for its keys
+     * @param point its replication ID and offset; null if it has none
+     * @param ownedSlots see {@link ShadowLoad#ownedSlots}
+     */
+    public record Content(long memoryBytes, @Nullable ReplicationPoint point, SlotSet ownedSlots) {}
+
+    ReceivedFile(Disk disk, Path path) {
+        this.disk = disk;
+        this.path = path;
+    }
+
+    /** Stores all bytes of a source. They are on disk afterwards. */
+    public void fill(ReadableByteChannel source) throws IOException {
+        ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
+        long synced = 0;
+        try (Disk.OpenFile file = disk.create(path)) {
+            while (source.read(part.clear()) >= 0) {
+                part.flip();
+                while (part.hasRemaining()) {
+                    length += file.write(part);
+                }
+                if (length - synced >= SYNC_BYTES) {
+                    file.sync();
+                    synced = length;
+                }
+            }
+            file.sync();
+        }
+    }
+
+    public long length() {
+        return length;
+    }
+
+    /** Reads the file from its beginning. The channel outlasts {@link #moveTo}. */
+    public ReadableByteChannel open() throws IOException {
+        return disk.open(path);
+    }
+
+    /** Reads the whole file without storing anything. Fails if it is not an RDB that this node can load, or if it has to stop. */
+    public Content check(LongPredicate databases, BooleanSupplier stop) throws IOException {
+        Survey survey = new Survey();
+        try (ReadableByteChannel source = new StoppableChannel(open(), stop);
+                RdbReader reader = new RdbReader(source, length, true, databases)) {
+            reader.read(survey);
+            if (reader.position() < length) {
+                throw new IOException("there are bytes after the end of the RDB");
+            }
+        }
+        return new Content(survey.bytes, survey.facts.replication(), survey.facts.ownedSlots());
+    }
+
+    /** Gives the file its final name, which is on disk afterwards. */
+    public void moveTo(Path target) throws IOException {
+        disk.move(path, target.toAbsolutePath());
+        disk.syncDirectory(Objects.requireNonNull(target.toAbsolutePath().getParent()));
+    }
+
+    @Override
+    public void close() throws IOException {
+        disk.delete(path);
+    }
+
+    private static final class Survey implements RdbVisitor {
+
+        private final RdbFacts facts = new RdbFacts();
+        private long bytes;
+
+        @Override
+        public void value(RdbEntry entry) throws IOException {
+            bytes += BYTES_OF_KEY + entry.key().length();
+            do {
+                bytes += entry.value().bytes().length();
+            } while (entry.value().nextPart());
+        }
+
+        @Override
+        public void auxiliary(String name, NativeBytes value) {
+            facts.add(name, value);
+        }
+    }
+}

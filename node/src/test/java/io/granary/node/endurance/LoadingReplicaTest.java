@@ -1,0 +1,156 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+
+/** A replica that has deleted its data to load a file has one complete copy, the file, and claims it. */
+class LoadingReplicaTest {
+
+    private static final int KEYS = 20;
+    private static final String LOADS = "Loading DB in memory";
+
+    private DurableCluster cluster;
+    private DurableNode primary;
+    private DurableNode replica;
+
+    /** With these directives, a snapshot of over 1 KB goes through a file, and its load outlasts the restart of a node. */
+    static String[] throughAFile(String... further) {
+        return Stream.concat(Stream.of("--repl-diskless-load", "disabled", "--loading-process-events-interval-bytes", "1024",
+                "--key-load-delay", "50000"), Stream.of(further)).toArray(String[]::new);
+    }
+
+    static void forceFullSync(DurableNode primary) {
+        assertThat(primary.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
+        assertThat(primary.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+    }
+
+    /** Returns when a new replica begins to load its first snapshot. */
+    private void beginFirstLoad(String... directives) {
+        cluster = new DurableCluster(1000, throughAFile(directives));
+        primary = cluster.p1;
+        cluster.await("the cluster is whole", cluster::isWhole);
+        for (int i = 0; i < KEYS; i++) {
+            String key = "{b}" + i;
+            cluster.await("P1 takes a write", () -> primary.accepts("SET", key, "x".repeat(100)));
+        }
+        replica = cluster.newReplica("R1", primary);
+        DurableCluster.awaitLogged(LOADS, 0);
+    }
+
+    /** Returns when a replica that has confirmed all writes begins to load a snapshot. */
+    private void beginSecondLoad(String... directives) {
+        beginFirstLoad(directives);
+        cluster.awaitCountedReplicas();
+        int index = Simulation.lines().size();
+        forceFullSync(primary);
+        DurableCluster.awaitLogged(LOADS, index);
+    }
+
+    private void requireAllKeys() {
+        cluster.await("the cluster is whole", cluster::isWhole);
+        assertThat(List.of(primary.ask("DBSIZE"), replica.ask("DBSIZE"))).containsOnly(Integer.toString(KEYS));
+        DurableCluster.requireNoLoggedFault();
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void itReplacesAPrimaryThatReturnsEmpty() {
+        beginSecondLoad("--appendonly", "no");
+        primary.kill();
+        primary.start();
+
+        requireAllKeys();
+        assertThat(replica.folder()).isDirectoryNotContaining("glob:**.rdb");
+    }
+
+    @Simulated
+    void itAlsoClaimsItsFirstCopy() {
+        beginFirstLoad("--appendonly", "no");
+        primary.kill();
+        primary.start();
+
+        requireAllKeys();
+    }
+
+    @Simulated
+    void ordersToTakeOverWait() {
+        beginSecondLoad();
+
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "FORCE")).startsWith("LOADING");
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")).startsWith("LOADING");
+        requireAllKeys();
+    }
+
+    @Simulated
+    void itEndsTheLoadBeforeItFollowsAnotherPrimary() {
+        beginFirstLoad();
+        DurableNode successor = cluster.newReplica("R2", primary);
+        cluster.awaitCountedReplicas();
+        int index = Simulation.lines().size();
+        replica.loseData();
+        replica.start();
+        DurableCluster.awaitLogged(LOADS, index);
+
+        assertThat(successor.accepts("CLUSTER", "FAILOVER")).isTrue();
+
+        cluster.await("R2 leads", () -> successor.view().isMine(DurableCluster.SLOT));
+        requireAllKeys();
+        assertThat(successor.ask("INFO", "stats")).contains("sync_full:0");
+    }
+
+    @Simulated
+    void aRestartFindsTheFileAsTheBaseOfTheAppendOnlyFile() {
+        restartDuringTheLoad();
+    }
+
+    @Simulated
+    void aRestartFindsTheFileAsTheSnapshot() {
+        restartDuringTheLoad("--appendonly", "no", "--save", "3600 1");
+    }
+
+    private void restartDuringTheLoad(String... directives) {
+        beginFirstLoad(directives);
+        Pause.ms(500);
+        assertThat(replica.ask("PING")).startsWith("LOADING");
+        replica.kill(true);
+        primary.loseData();
+        cluster.startAllBut(List.of());
+
+        requireAllKeys();
+    }
+
+    @Simulated
+    void aFullDiskLeavesTheOldData() {
+        beginFirstLoad("--appendonly", "no");
+        cluster.awaitCountedReplicas();
+        replica.disk().full(true);
+        forceFullSync(primary);
+        DurableCluster.awaitLogged("No space left on device; the data stay as they are", 0);
+
+        assertThat(replica.ask("DBSIZE")).isEqualTo(Integer.toString(KEYS));
+        replica.disk().full(false);
+        requireAllKeys();
+    }
+
+    @Simulated
+    void aReplicaThatGetsSigtermEndsWhenItsFirstBaseIsComplete() {
+        beginFirstLoad("--repl-diskless-load", "swapdb", "--rdb-key-save-delay", "50000");
+        DurableCluster.awaitLogged("Finished with success", 0);
+
+        replica.terminate();
+
+        primary.loseData();
+        cluster.startAllBut(List.of());
+        requireAllKeys();
+    }
+}
