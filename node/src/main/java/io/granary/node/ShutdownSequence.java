@@ -120,10 +120,9 @@ final class ShutdownSequence {
             replicas.acknowledgements().ask();
             deadlineNanos = clock.nanos() + patienceNanos;
             waits = true;
-            boolean goesOn = shutdown.holdUp(() -> replicas.acknowledgements().even() || clock.nanos() - deadlineNanos >= 0);
+            boolean goesOn = holdUp(() -> replicas.acknowledgements().even() || clock.nanos() - deadlineNanos >= 0);
             waits = false;
             if (!goesOn) {
-                log.warning("Shutdown manually aborted.");
                 return false;
             }
         }
@@ -136,12 +135,38 @@ final class ShutdownSequence {
         return waits ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - clock.nanos())) : -1;
     }
 
+    /**
+     * Redis refuses to shut down before its first base file is complete. But no one repeats a signal, and a replica needs such a file after
+     * each full sync, so these two wait for it. Returns false if the shutdown has been cancelled meanwhile.
+     */
+    private boolean awaitFirstBase(Shutdown.Wish wish) {
+        if (wish.forced() || !(wish.signalled() || condition.replica()) || !appendOnlyFile.awaitsFirstBase()) {
+            return true;
+        }
+        log.notice("Writing initial AOF. The shutdown waits for it.");
+        return holdUp(() -> !appendOnlyFile.awaitsFirstBase() || appendOnlyFile.rewritesKeepFailing());
+    }
+
+    private boolean holdUp(BooleanSupplier over) {
+        boolean goesOn = shutdown.holdUp(over);
+        if (!goesOn) {
+            log.warning("Shutdown manually aborted.");
+        }
+        return goesOn;
+    }
+
     private boolean save(Shutdown.Wish wish) {
         boolean wanted = switch (wish.saving()) {
             case ALWAYS -> true;
             case NEVER -> false;
             case BY_SAVE_POINTS -> saves.savesAtTheEnd();
         };
+        if (!awaitFirstBase(wish)) {
+            return false;
+        }
+        if (shutdown.isFailed()) {
+            return true;
+        }
         if (appendOnlyFile.awaitsFirstBase()) {
             log.warning("Writing initial AOF" + (wish.forced() ? ". Exit anyway." : ", can't exit."));
             if (!wish.forced()) {

@@ -441,6 +441,11 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         return state.awaitsFirstBase();
     }
 
+    /** Whether several rewrites in a row have failed. */
+    public boolean rewritesKeepFailing() {
+        return schedule.keepsFailing();
+    }
+
     /** Writes all changes so far to disk. Returns whether that has succeeded. Not for an event loop. */
     private boolean flush(ActiveAof aof) {
         log.notice("Calling fsync() on the AOF file.");

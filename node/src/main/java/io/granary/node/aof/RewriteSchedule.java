@@ -72,7 +72,7 @@ final class RewriteSchedule {
     }
 
     private boolean limited() {
-        if (failures < FAILURES_MAX) {
+        if (!keepsFailing()) {
             delayMinutes = 0;
             return false;
         }
@@ -156,6 +156,10 @@ final class RewriteSchedule {
 
     int failures() {
         return failures;
+    }
+
+    boolean keepsFailing() {
+        return failures >= FAILURES_MAX;
     }
 
     boolean lastFailed() {

@@ -134,9 +134,9 @@ public final class EmbeddedNode {
         return running().allocator();
     }
 
-    /** Prepares a shutdown, as SHUTDOWN with these options in lower case does. Returns false if the node stays up. */
+    /** Prepares a shutdown, as a signal with these options in lower case does. Returns false if the node stays up. */
     boolean concludes(String options) {
-        return running().conclude(Shutdown.Wish.of(options, () -> { }));
+        return running().conclude(Shutdown.Wish.of(options, () -> { }).bySignal());
     }
 
     /**

@@ -34,9 +34,11 @@ public final class Shutdown {
      * @param forced whether the node exits even if it cannot save the data
      * @param safe whether the node stays up if it is a primary with slots; {@code forced} overrides this
      * @param handsOver whether a replica in the cluster takes over first
+     * @param signalled whether a signal is the reason, whose sender would not hear of a refusal
      * @param refused runs if the process stays up
      */
-    public record Wish(Saving saving, boolean hurried, boolean forced, boolean safe, boolean handsOver, Runnable refused) {
+    public record Wish(
+            Saving saving, boolean hurried, boolean forced, boolean safe, boolean handsOver, boolean signalled, Runnable refused) {
 
         /**
          * Parses the options of a shutdown.
@@ -50,7 +52,11 @@ public final class Shutdown {
                     : spaced.contains(" nosave ") ? Saving.NEVER : Saving.BY_SAVE_POINTS;
             return new Wish(
                     saving, spaced.contains(" now "), spaced.contains(" force "), spaced.contains(" safe "),
-                    spaced.contains(" failover "), refused);
+                    spaced.contains(" failover "), false, refused);
+        }
+
+        public Wish bySignal() {
+            return new Wish(saving, hurried, forced, safe, handsOver, true, refused);
         }
     }
 

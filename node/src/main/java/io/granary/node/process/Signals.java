@@ -101,7 +101,7 @@ final class Signals implements InvocationHandler {
         say("Received " + signal + " scheduling shutdown...");
         String words = configuration.choice(signal.equals("SIGINT") ? "shutdown-on-sigint" : "shutdown-on-sigterm").value();
         shutdown.request(Shutdown.Wish.of(words, () -> log.warning(
-                signal + " received but errors trying to shut down the server, check the logs for more information")));
+                signal + " received but errors trying to shut down the server, check the logs for more information")).bySignal());
     }
 
     private void say(String message) {

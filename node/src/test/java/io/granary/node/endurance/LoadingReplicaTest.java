@@ -141,16 +141,4 @@ class LoadingReplicaTest {
         replica.disk().full(false);
         requireAllKeys();
     }
-
-    @Simulated
-    void aReplicaThatGetsSigtermEndsWhenItsFirstBaseIsComplete() {
-        beginFirstLoad("--repl-diskless-load", "swapdb", "--rdb-key-save-delay", "50000");
-        DurableCluster.awaitLogged("Finished with success", 0);
-
-        replica.terminate();
-
-        primary.loseData();
-        cluster.startAllBut(List.of());
-        requireAllKeys();
-    }
 }

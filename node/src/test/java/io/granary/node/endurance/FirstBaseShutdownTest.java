@@ -1,0 +1,67 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/** A node gets SIGTERM while its append-only file does not have all data yet. */
+class FirstBaseShutdownTest {
+
+    private DurableCluster cluster;
+
+    @BeforeEach
+    void start() {
+        cluster = new DurableCluster(1000, "--rdb-key-save-delay", "500000");
+        cluster.await("P1 takes a write", () -> cluster.p1.accepts("MSET", "{b}1", "x", "{b}2", "x"));
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private DurableNode replicaAfterItsFullSync() {
+        DurableNode replica = cluster.newReplica("R1", cluster.p1);
+        DurableCluster.awaitLogged("Finished with success", 0);
+        return replica;
+    }
+
+    @Simulated
+    void aReplicaEndsWhenTheFileIsComplete() {
+        replicaAfterItsFullSync().terminate();
+
+        cluster.p1.loseData();
+        requireKeysAfterRestart();
+    }
+
+    @Simulated
+    void aPrimaryEndsWhenTheFileIsComplete() {
+        assertThat(cluster.p1.accepts("CONFIG", "SET", "appendonly", "no")).isTrue();
+        Pause.ms(1000);
+        assertThat(cluster.p1.accepts("CONFIG", "SET", "appendonly", "yes")).isTrue();
+
+        cluster.p1.terminate();
+
+        DurableCluster.awaitLogged("The shutdown waits for it", 0);
+        requireKeysAfterRestart();
+    }
+
+    @Simulated
+    void aNodeStaysUpIfItCannotWriteTheFile() {
+        DurableNode replica = replicaAfterItsFullSync();
+        replica.disk().full(true);
+
+        assertThatThrownBy(replica::terminate).hasMessageContaining("refuses to shut down");
+    }
+
+    private void requireKeysAfterRestart() {
+        cluster.startAllBut(List.of());
+        cluster.await("the cluster is whole", cluster::isWhole);
+        assertThat(cluster.p1.ask("DBSIZE")).isEqualTo("2");
+    }
+}
