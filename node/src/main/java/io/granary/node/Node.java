@@ -130,7 +130,7 @@ public final class Node implements Server {
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
         ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
-        problems = new NodeProblems(parts, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
+        problems = new NodeProblems(parts, files, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);

@@ -5,6 +5,7 @@ import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.FileClient;
+import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.StartFailure;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
@@ -19,6 +20,7 @@ final class NodeFiles {
     private final Loading rdb;
     private final Dispatchers dispatchers;
     private final EventLoops loops;
+    private final ReplacedFiles replaced;
 
     NodeFiles(Parts node, Dispatchers dispatchers, EventLoops loops) {
         this.node = node;
@@ -26,6 +28,11 @@ final class NodeFiles {
         this.rdb = node.copies().persistence().loading();
         this.dispatchers = dispatchers;
         this.loops = loops;
+        replaced = new ReplacedFiles(node.base(), node.peers()::view);
+    }
+
+    ProblemSource problems() {
+        return replaced;
     }
 
     /** Whether clients have to wait until {@link #load} has read the files, or has written the first base of the append-only file. */
@@ -36,7 +43,9 @@ final class NodeFiles {
     /** Loads the data from the files and continues the replication history to which the files belong. */
     void load(boolean ofReplica) throws StartFailure {
         rdb.removeLeftovers();
+        rdb.checkOrigin(file -> replaced.keep(file, !appendOnlyFile.hasFiles()));
         if (appendOnlyFile.hasFiles()) {
+            appendOnlyFile.checkOrigin(folder -> replaced.keep(folder, true));
             appendOnlyFile.load(this::client, ofReplica, node.base().shutdown()::isRequested);
             return;
         }

@@ -24,7 +24,7 @@ final class NodeProblems {
     private final Problems problems;
 
     /** @param standalonePorts how many standalone servers have a port here at present */
-    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone,
+    NodeProblems(Parts node, NodeFiles files, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone,
             IntSupplier standalonePorts) {
         Foundation base = node.base();
         logins = new PeerLogins(node, standalonePorts);
@@ -39,6 +39,7 @@ final class NodeProblems {
                 node.peers().agreement()::report, node.peers().agreement().promise(),
                 new OlderReplicas(node.copies().replicas(), node.peers().cluster()::view, base.configuration())));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
+        sources.add(files.problems());
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
     }

@@ -3,6 +3,7 @@ package io.granary.node.aof;
 import io.granary.node.snapshot.FileMark;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.node.snapshot.OwnMark;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementTail;
@@ -14,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +27,15 @@ final class AofFolder implements ObsoleteFiles.Files {
     private final Disk disk;
     private final Path path;
     private final String fileName;
+    private final OwnMark own;
     private AofManifest manifest = AofManifest.EMPTY;
 
     /** @param fileName the first part of all file names */
-    AofFolder(Disk disk, Path path, String fileName) {
+    AofFolder(Disk disk, Path path, String fileName, boolean clustered) {
         this.disk = disk;
         this.path = path;
         this.fileName = fileName;
+        own = new OwnMark(disk, () -> path, clustered);
     }
 
     /** Whether this is the folder with this path, and its files have names that begin with {@code ofFiles}. */
@@ -69,10 +73,35 @@ final class AofFolder implements ObsoleteFiles.Files {
         Path temporary = path.resolve("temp-" + fileName + ".manifest");
         disk.write(temporary, next.toBytes());
         disk.sync(temporary);
+        AofManifest.Part base = next.base();
+        boolean rewritten = !Objects.equals(base, manifest.base());
+        if (rewritten) {
+            own.remove();
+        }
         disk.move(temporary, manifestFile());
         // even if the sync fails, the files of this manifest must stay
         manifest = next;
         disk.syncDirectory(path);
+        if (rewritten && base != null && disk.exists(file(base))) {
+            own.set(file(base), 0);
+        }
+    }
+
+    /** Notes that these files are this node's, and that they are on disk with their present length. */
+    synchronized void markAsOwn() throws IOException {
+        AofManifest.Part base = manifest.base();
+        if (base != null) {
+            own.set(file(base), size() - size(base));
+        }
+    }
+
+    /** Hands the folder to a keeper if it does not have the files that this node has left. */
+    synchronized void checkOrigin(Consumer<Path> keeper) throws IOException {
+        AofManifest.Part base = manifest.base();
+        if (base != null && own.contradicts(file(base), size() - size(base))) {
+            keeper.accept(path);
+            own.remove();
+        }
     }
 
     /**

@@ -25,7 +25,7 @@ final class AofFolders {
         String fileName = settings.fileName();
         AofFolder folder = latest;
         if (folder == null || !folder.is(path, fileName)) {
-            folder = new AofFolder(disk, path, fileName);
+            folder = new AofFolder(disk, path, fileName, settings.clustered());
             latest = folder;
         }
         return folder;

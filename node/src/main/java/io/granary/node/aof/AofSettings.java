@@ -134,4 +134,8 @@ final class AofSettings {
     long rewriteBytesMin() {
         return rewriteBytesMin.value();
     }
+
+    boolean clustered() {
+        return configuration.flag("cluster-enabled").value();
+    }
 }

@@ -17,7 +17,9 @@ import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +93,14 @@ final class AofStart {
         }
     }
 
+    void checkOrigin(Consumer<Path> keeper) {
+        try {
+            folder().checkOrigin(keeper);
+        } catch (StartFailure | IOException _) {
+            // the attempt to load the files will show the reason
+        }
+    }
+
     FileMark complete(AofFolder folder, Part last) {
         return FileMark.complete(disk, () -> folder.file(last));
     }
@@ -151,6 +161,7 @@ final class AofStart {
      */
     private void goOn(AofFolder folder, @Nullable String historyId) throws IOException {
         folder.secure();
+        folder.markAsOwn();
         Part last = folder.manifest().current();
         if (last == null || historyId == null) {
             AofManifest longer = folder.manifest().withIncrement(settings.fileName());

@@ -22,10 +22,12 @@ import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -154,6 +156,11 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     /** Checks the files before they are loaded, or the RDB file if there are none. */
     public Loading.FileFacts inspect() {
         return start.inspect();
+    }
+
+    /** Hands the folder to a keeper if it does not have the files that this node has left. Call this before they are loaded. */
+    public void checkOrigin(Consumer<Path> keeper) {
+        start.checkOrigin(keeper);
     }
 
     /**
@@ -466,6 +473,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         try {
             if (last != null) {
                 start.complete(now.folder(), last).set(now.folder().size(last), null);
+                now.folder().markAsOwn();
             }
         } catch (IOException reason) {
             log.warning("The append-only file could not be marked as complete: " + DiskReason.of(reason));

@@ -80,6 +80,9 @@ public enum ProblemCode {
     DISK_STALLED("Check the disk of the node. If it stays slow, granary failover replaces a primary, and loses no write"),
     NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
     REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
+    /** An operator has replaced a data file, and other data count. */
+    FILE_UNUSED("To make it count, stop the replicas of the shard and then its primary, delete their data files, give the primary the copy "
+            + "under its first name, and start them. Otherwise delete the copy"),
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
     /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */

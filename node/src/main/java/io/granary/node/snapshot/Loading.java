@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Loads the data of a node: its file at the start, and the snapshots of its primary. */
@@ -31,6 +32,7 @@ public final class Loading implements ObsoleteFiles.Files {
     private final Configuration configuration;
     private final FileMark complete;
     private final FileMark obsolete;
+    private final OwnMark own;
     private volatile @Nullable ShadowLoad current;
     /** The load of several files that the current load is a part of, or null. */
     private volatile @Nullable LoadProgress whole;
@@ -38,10 +40,11 @@ public final class Loading implements ObsoleteFiles.Files {
     private volatile @Nullable LoadedRdb atStart;
     private volatile LoadNotice notice = LoadNotice.NONE;
 
-    Loading(SnapshotServices services, Disk disk, FileMark complete, NodeLog log, Configuration configuration) {
+    Loading(SnapshotServices services, Disk disk, FileMark complete, OwnMark own, NodeLog log, Configuration configuration) {
         this.services = services;
         this.disk = disk;
         this.complete = complete;
+        this.own = own;
         this.log = log;
         this.configuration = configuration;
         clock = services.clock();
@@ -85,6 +88,15 @@ public final class Loading implements ObsoleteFiles.Files {
         }
         return FileFacts.of(complete.isSet(bytes, point), obsolete.isSet(bytes, point), point == null ? 0 : point.offset(),
                 point == null ? null : point.id());
+    }
+
+    /** Hands the file to a keeper if it is not the one that this node has left. From then on it counts as the node's own. */
+    public void checkOrigin(Consumer<Path> keeper) {
+        // earlier releases renew only the mark of a complete file
+        if (hasFile() && own.contradicts(file(), 0) && !inspect().whole()) {
+            keeper.accept(file());
+        }
+        own.set(file(), 0);
     }
 
     /** The replication ID and offset in the file; null if there are none. */

@@ -23,9 +23,10 @@ public final class Persistence implements AutoCloseable {
             Supplier<ReplicationPoint> position) {
         snapshots = new Snapshots(services);
         FileMark complete = FileMark.complete(disk, () -> configuration.path("dbfilename"));
-        saves = new Saves(snapshots, disk, complete, services.clock(), log, configuration, changes, position);
+        OwnMark own = new OwnMark(disk, () -> configuration.path("dbfilename"), configuration.flag("cluster-enabled").value());
+        saves = new Saves(snapshots, disk, complete, own, services.clock(), log, configuration, changes, position);
         services.keyspace().onFlush(saves::flushed);
-        loading = new Loading(services, disk, complete, log, configuration);
+        loading = new Loading(services, disk, complete, own, log, configuration);
     }
 
     public Snapshots snapshots() {

@@ -21,6 +21,7 @@ final class RdbFile implements ChunkSink {
     private final Disk disk;
     private final Path target;
     private final Path temporary;
+    private final OwnMark own;
     private final long syncBytes;
     private final NodeLog log;
     private final Consumer<Throwable> outcome;
@@ -33,9 +34,10 @@ final class RdbFile implements ChunkSink {
      * @param outcome called once with the result: null if the file is in its place
      * @param released called after {@code outcome}, when another snapshot may begin; the save has to be counted before that
      */
-    RdbFile(Disk disk, Path target, boolean steady, NodeLog log, Consumer<Throwable> outcome, Runnable released) {
+    RdbFile(Disk disk, Path target, OwnMark own, boolean steady, NodeLog log, Consumer<Throwable> outcome, Runnable released) {
         this.disk = disk;
         this.target = target;
+        this.own = own;
         temporary = target.resolveSibling(LeftoverFiles.name(ProcessHandle.current().pid()));
         syncBytes = steady ? SYNC_BYTES : 0;
         this.log = log;
@@ -58,8 +60,10 @@ final class RdbFile implements ChunkSink {
     @Override
     public void done() throws IOException {
         whole = true;
+        own.remove();
         replacement.commit();
         replacement.close();
+        own.set(target, 0);
         log.notice("DB saved on disk");
         outcome.accept(null);
     }

@@ -38,6 +38,7 @@ public final class Saves {
     private final Snapshots snapshots;
     private final Disk disk;
     private final FileMark mark;
+    private final OwnMark own;
     private final Clock clock;
     private final NodeLog log;
     private final Configuration configuration;
@@ -74,12 +75,13 @@ public final class Saves {
      *     no replication log
      */
     public Saves(
-            Snapshots snapshots, Disk disk, FileMark mark, Clock clock, NodeLog log, Configuration configuration,
+            Snapshots snapshots, Disk disk, FileMark mark, OwnMark own, Clock clock, NodeLog log, Configuration configuration,
             LongSupplier changes,
             Supplier<ReplicationPoint> position) {
         this.snapshots = snapshots;
         this.disk = disk;
         this.mark = mark;
+        this.own = own;
         this.clock = clock;
         this.log = log;
         this.configuration = configuration;
@@ -201,7 +203,7 @@ public final class Saves {
     }
 
     private RdbFile file(Consumer<Throwable> outcome, Runnable released) {
-        return new RdbFile(disk, target(), steady.value(), log, failure -> {
+        return new RdbFile(disk, target(), own, steady.value(), log, failure -> {
             if (failure == null) {
                 cutsSaved = cuts.get();
             }
@@ -262,7 +264,9 @@ public final class Saves {
         if (!hasPoints() && !disk.exists(target())) {
             return false;
         }
+        own.remove();
         file.moveTo(target());
+        own.set(target(), 0);
         scheduled = false;
         cutsSaved = cuts.incrementAndGet();
         flushesSaved = flushes.get();

@@ -18,6 +18,8 @@ record FinalChecks(PlayCluster cluster) {
 
     /** With {@code appendfsync everysec}, a write is on the disk after this time. */
     private static final int SYNCED_MS = 2500;
+    /** No step replaces a single file, so a node must not take a crash for that. */
+    private static final List<String> FAULTS = List.of("== CRITICAL ==", "was replaced while this node was down");
 
     /** No slot is migrating or importing, because the steps move only whole slots. The last release may open one after a kill. */
     String findOpenSlots() {
@@ -114,7 +116,7 @@ record FinalChecks(PlayCluster cluster) {
             for (Path folder : folders.sorted().toList()) {
                 List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
                 for (int i = 2; i < lines.size(); i++) {
-                    if (lines.get(i).startsWith("\tat ") || lines.get(i).contains("== CRITICAL ==")) {
+                    if (lines.get(i).startsWith("\tat ") || FAULTS.stream().anyMatch(lines.get(i)::contains)) {
                         return "node " + folder.getFileName() + " has logged a fault: " + String.join("\n", lines.subList(i - 2, i + 1));
                     }
                 }
