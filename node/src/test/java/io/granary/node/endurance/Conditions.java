@@ -35,6 +35,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
             List.of("--rdb-key-save-delay", "0", "500", "2000", "2000"),
             List.of("--parallel-apply-bytes", "1", "200", "32kb"),
             List.of("--key-load-delay", "0", "0", "300"),
+            List.of("--loading-process-events-interval-bytes", "1kb", "1kb", "2mb"),
             List.of("--active-defrag-ignore-bytes", "1", "1", "4mb"),
             List.of("--active-defrag-max-scan-fields", "10", "1000"));
     private static final List<Integer> SHARDS = List.of(1, 2, 3, 3, 3, 3, 3, 4, 5);
@@ -50,6 +51,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     private static final String EXCLUSION = "--cluster-replica-exclusion";
     private static final int PLAYS_PER_EXCLUSION = 3;
     private static final int PLAYS_PER_PLAIN = 3;
+    private static final int PLAYS_PER_SHORT_TIMEOUT = 3;
     private static final int PLAYS_PER_OPENING = 4;
 
     /** The conditions of all plays in real time. */
@@ -70,6 +72,9 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         boolean plain = course.hasDefaults() && random.nextInt(PLAYS_PER_PLAIN) == 0;
         if (!plain) {
             directives.addAll(choose(CHOICES, random));
+        }
+        if (!plain && !course.isPlanned() && random.nextInt(PLAYS_PER_SHORT_TIMEOUT) == 0) {
+            directives.addAll(List.of("--repl-ping-replica-period", "1", "--repl-timeout", "3"));
         }
         if (course == Course.WITHOUT_QUORUM && random.nextBoolean()) {
             directives.addAll(List.of("--appendfsync", "always"));

@@ -4,6 +4,7 @@ import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.simulation.Threshold;
 import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Plays one random sequence of steps for each seed, in a simulation or in real time. {@code -Dgranary.seed} is the first seed, and
@@ -46,6 +48,7 @@ public final class Plays {
         List<Feature> chosen = features.apply(random);
         Conditions conditions = Conditions.random(course, steps, chosen, random);
         Simulation.note(conditions.toString());
+        Simulation.lower(Stream.of(Threshold.values()).filter(_ -> random.nextBoolean()).toList());
         requireNone(ClusterStory.play(folder, conditions, chosen, Simulation.steps(steps)));
     }
 

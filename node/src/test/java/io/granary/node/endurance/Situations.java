@@ -3,11 +3,13 @@ package io.granary.node.endurance;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
+import io.granary.node.simulation.Threshold;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The rare situations that plays of a cluster have to reach, as the logs of the nodes show them. */
 final class Situations {
@@ -54,6 +56,9 @@ final class Situations {
         Simulation.count("a lost disk that is replaced", log.inOrder("the disk of", "has joined as a replica"));
         Simulation.count("a node that leaves", log.inOrder("step LEAVE", "has left the cluster"));
         Simulation.count("a new primary that gets slots", log.inOrder("has joined as a primary", "Claiming slots"));
+        Simulation.count("a full sync through a file", log.inOrder("Flushing old data"));
+        Simulation.count("an automatic rewrite", log.inOrder("Starting automatic rewriting"));
+        Stream.of(Threshold.values()).forEach(each -> Simulation.count("the threshold " + each, Simulation.hasCrossed(each)));
         WORK.values().forEach(work -> Simulation.count("a node that " + work, log.inOrder(work)));
     }
 

@@ -139,12 +139,16 @@ final class Edits {
     /** The class with this internal name as the simulated JVM has it; the same array if there is no difference. */
     static byte[] apply(String name, byte[] original) {
         List<Edit> required = OF_JDK.getOrDefault(name, OF_CLASS_PATH.getOrDefault(name, List.of()));
-        String text = new String(original, StandardCharsets.ISO_8859_1);
-        if (name.startsWith("io/granary/node/simulation/") && !name.contains("Test")
-                || required.isEmpty() && CALLED.stream().noneMatch(text::contains)) {
+        if (name.startsWith("io/granary/node/simulation/") && !name.contains("Test")) {
             return original;
         }
-        return Edit.apply(original, required, name.startsWith("io/granary/") ? CALLS_OF_GRANARY : CALLS);
+        List<Edit> thresholds = Threshold.editsOf(name);
+        String text = new String(original, StandardCharsets.ISO_8859_1);
+        if (required.isEmpty() && thresholds.isEmpty() && CALLED.stream().noneMatch(text::contains)) {
+            return original;
+        }
+        List<Edit> calls = name.startsWith("io/granary/") ? CALLS_OF_GRANARY : CALLS;
+        return Edit.apply(original, required, Stream.concat(thresholds.stream(), calls.stream()).toList());
     }
 
     static IllegalStateException missing(String what) {

@@ -1,14 +1,29 @@
 package io.granary.node.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class EditsTest {
+
+    @ParameterizedTest
+    @EnumSource
+    void theCodeAndTheManualHaveEachThreshold(Threshold threshold) throws IOException {
+        try (InputStream file = Edits.class.getResourceAsStream("/" + threshold.type() + ".class")) {
+            assertThat(ClassFile.of().parse(file.readAllBytes()).methods()).as(threshold.edit().subject())
+                    .anyMatch(threshold.edit().concerns());
+        }
+        assertThat(Files.readString(Path.of("../docs/internals/simulation.md")).contains("`" + threshold + "`")).as("documented").isTrue();
+    }
 
     @Test
     void aJdkWithOtherInternalsIsRefusedWithTheNameOfTheMissingMethod() throws IOException {

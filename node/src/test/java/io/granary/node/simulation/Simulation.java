@@ -3,10 +3,12 @@ package io.granary.node.simulation;
 import io.granary.node.simulation.hooks.Hooks;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
@@ -32,6 +34,8 @@ public final class Simulation {
     private final Signal newLine = new Signal();
     private final Decisions decisions = new Decisions();
     private final Map<String, Integer> situations = new TreeMap<>();
+    private final Set<Threshold> lowered = EnumSet.noneOf(Threshold.class);
+    private final Set<Threshold> crossed = EnumSet.noneOf(Threshold.class);
     private List<String> steps = List.of();
     private List<String> cases = List.of();
 
@@ -187,6 +191,16 @@ public final class Simulation {
         current().situations.merge(situation, reached ? 1 : 0, Math::max);
     }
 
+    /** Lowers these thresholds for all nodes. */
+    public static void lower(List<Threshold> thresholds) {
+        current().lowered.addAll(thresholds);
+        note("lowered thresholds: " + thresholds);
+    }
+
+    public static boolean hasCrossed(Threshold threshold) {
+        return current().crossed.contains(threshold);
+    }
+
     /** The stacks of all threads. */
     public static String stacks() {
         return current().scheduler.stacks();
@@ -204,6 +218,15 @@ public final class Simulation {
     /** As {@link #note}, but the line is no event for {@link #awaitLine}. So a line for debugging does not change the play. */
     void print(String text) {
         lines.add(new Line(scheduler.nowNanos(), network.outside(), scheduler.host().name() + " prints: " + text.stripTrailing()));
+    }
+
+    /** The limit of a threshold in this play. Notes whether a value reaches it. */
+    long limit(Threshold threshold, long value, long usual) {
+        long limit = lowered.contains(threshold) ? Math.min(usual, threshold.lowered()) : usual;
+        if (value >= limit) {
+            crossed.add(threshold);
+        }
+        return limit;
     }
 
     Scheduler scheduler() {

@@ -11,8 +11,27 @@ import java.util.List;
 public final class SimulatorHooks {
 
     private static final long YIELD_NANOS = 200_000;
+    private static final Threshold[] THRESHOLDS = Threshold.values();
 
     private SimulatorHooks() {}
+
+    /** Compares a value with the limit of a {@link Threshold}. */
+    public static int compare(long value, long limit, int threshold) {
+        return Long.compare(value, limit(value, limit, threshold));
+    }
+
+    public static int compare(int value, int limit, int threshold) {
+        return compare((long) value, (long) limit, threshold);
+    }
+
+    /** Cuts a size down to a lowered {@link Threshold}. */
+    public static long size(long wanted, int threshold) {
+        return Math.min(wanted, limit(wanted, Long.MAX_VALUE, threshold));
+    }
+
+    private static long limit(long value, long usual, int threshold) {
+        return Simulation.isRunning() ? Simulation.current().limit(THRESHOLDS[threshold], value, usual) : usual;
+    }
 
     public static void execute(Runnable task) {
         Thread.ofVirtual().name("global").start(task);

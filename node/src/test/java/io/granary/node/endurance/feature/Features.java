@@ -20,6 +20,7 @@ public final class Features {
     private static final int FEW_MAX = 4;
     private static final int PLAYS_PER_FULL_CACHE = 3;
     private static final int PLAYS_PER_MOVING_MEMORY = 4;
+    private static final int PLAYS_PER_LONG_STRING = 2;
     private static final int PLAYS_PER_PLAIN_READS = 4;
 
     private Features() {}
@@ -94,6 +95,8 @@ public final class Features {
             chosen.add(new FullCache(load, random));
         } else if (random.nextInt(PLAYS_PER_MOVING_MEMORY) == 0) {
             chosen.add(new MovingMemory(safety));
+        } else if (random.nextInt(PLAYS_PER_LONG_STRING) == 0) {
+            chosen.add(new LongString(safety));
         }
         // its check comes last, because it waits until all expired keys are deleted
         chosen.add(new RandomCommands(load));
