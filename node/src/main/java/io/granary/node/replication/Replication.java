@@ -436,7 +436,8 @@ public final class Replication implements AutoCloseable {
             }
             if (!dataset.synced()) {
                 // the node ends, because the other nodes of its shard would copy the loss
-                throw new IllegalStateException("this node was elected with a snapshot that it could not load");
+                faults.fatal("the promotion", new IllegalStateException("this node was elected with a snapshot that it could not load"));
+                return false;
             }
         }
         return true;

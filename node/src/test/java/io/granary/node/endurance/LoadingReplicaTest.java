@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** A replica that has deleted its data to load a file has one complete copy, the file, and claims it. */
+@Tag("system")
 class LoadingReplicaTest {
 
     private static final int KEYS = 20;
@@ -18,6 +22,7 @@ class LoadingReplicaTest {
     private DurableCluster cluster;
     private DurableNode primary;
     private DurableNode replica;
+    private int valueBytes = 100;
 
     /** With these directives, a snapshot of over 1 KB goes through a file, and its load outlasts the restart of a node. */
     static String[] throughAFile(String... further) {
@@ -37,7 +42,7 @@ class LoadingReplicaTest {
         cluster.await("the cluster is whole", cluster::isWhole);
         for (int i = 0; i < KEYS; i++) {
             String key = "{b}" + i;
-            cluster.await("P1 takes a write", () -> primary.accepts("SET", key, "x".repeat(100)));
+            cluster.await("P1 takes a write", () -> primary.accepts("SET", key, "x".repeat(valueBytes)));
         }
         replica = cluster.newReplica("R1", primary);
         DurableCluster.awaitLogged(LOADS, 0);
@@ -73,6 +78,21 @@ class LoadingReplicaTest {
         assertThat(replica.folder()).isDirectoryNotContaining("glob:**.rdb");
     }
 
+    @Simulated
+    void itDoesNotLeadIfTheLoadFailsAfterItsElection() throws IOException {
+        valueBytes = 20_000;
+        beginSecondLoad("--appendonly", "no", "--rdbcompression", "no", "--key-load-delay", "300000");
+        primary.kill();
+        primary.start();
+        DurableCluster.awaitLogged("becomes a primary when it has loaded", 0);
+
+        Files.write(replica.folder().resolve("temp-sync-" + ProcessHandle.current().pid() + ".rdb"), new byte[0]);
+
+        DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
+        assertThat(replica.view().myself().isPrimary()).isFalse();
+    }
+
+    /** The primary has written its keys without a replication log. */
     @Simulated
     void itAlsoClaimsItsFirstCopy() {
         beginFirstLoad("--appendonly", "no");
@@ -125,6 +145,17 @@ class LoadingReplicaTest {
         replica.kill(true);
         primary.loseData();
         cluster.startAllBut(List.of());
+
+        requireAllKeys();
+    }
+
+    @Simulated
+    void aFileThatCannotBeRenamedIsLoadedAllTheSame() throws IOException {
+        beginFirstLoad("--appendonly", "no");
+        cluster.awaitCountedReplicas();
+        Files.createDirectories(replica.folder().resolve("dump.rdb/in-the-way"));
+        forceFullSync(primary);
+        DurableCluster.awaitLogged("The snapshot cannot be kept", 0);
 
         requireAllKeys();
     }

@@ -13,9 +13,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator puts a backup into the folder of a primary, whose replica has later data. */
+@Tag("system")
 class ReplacedFileTest {
 
     private static final String RDB = "dump.rdb";

@@ -8,8 +8,10 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
@@ -222,7 +224,8 @@ class DatasetTest {
     void aLinkThatCountsNoMoreChangesNothing() {
         putKey();
         dataset.restore(FILE, true);
-        assertThat(dataset.claim(() -> false, null, null, new Handshake.Step.FullSync(given(9), 5))).isFalse();
+        ReceivedFile.Content content = new ReceivedFile.Content(0, FILE, SlotSet.EMPTY);
+        assertThat(dataset.claim(() -> false, null, content, new Handshake.Step.FullSync(given(9), 5))).isFalse();
         assertThat(dataset.goesOn(() -> false, given(9))).isFalse();
         assertThat(keyspace.size(0)).isEqualTo(1);
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(FILE.id()));
