@@ -4,6 +4,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
+import io.granary.resp.RequestEncoder;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -47,6 +48,10 @@ final class Backlog {
         }
         boolean begins = !history.hasHistory();
         history.activate(begins ? ids.get() : "");
+        if ((begins || history.offset() == 0) && keyspace.slots() > 1 && keyspace.size() > 0) {
+            // No offset has counted these keys. In a cluster, their copy must claim more than a primary that returns without them.
+            history.append(RequestEncoder.encode("PING"));
+        }
         if (begins) {
             log.notice("Replication backlog created, my new replication IDs are '" + history.ids().id() + "' and '"
                     + history.ids().previousId() + "'");
