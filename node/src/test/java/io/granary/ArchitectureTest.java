@@ -321,6 +321,15 @@ class ArchitectureTest {
                 .allMatch(field -> field.getModifiers().contains(JavaModifier.FINAL));
     }
 
+    /** The last bit of these functions depends on the processor. Use {@code StrictMath} or {@code RoundedMath}. */
+    @Test
+    void commandsCalculateTheSameOnEachProcessor() {
+        check(noClasses().that().resideInAnyPackage("io.granary.slots..", "io.granary.modules..", "io.granary.persistence..")
+                .should().accessTargetWhere(describe("is an inexact function of Math", access ->
+                        access.getTargetOwner().isEquivalentTo(Math.class)
+                                && access.getName().matches("a?(sin|cos|tan)[h2]?|exp(m1)?|log(10|1p)?|pow|cbrt|hypot"))));
+    }
+
     @Test
     void onlyMainEndsTheProcess() {
         check(noClasses().that().doNotHaveSimpleName("Main").should().callMethod(System.class, "exit", int.class));

@@ -85,16 +85,18 @@ public final class JsonNumberCommands {
                 }
             }
             Document numbers = new Document().at(results);
-            replace(call, record, matches, numbers, places, results, large, event);
+            // The powers of older releases depend on their processors.
+            boolean differs = large || operation == NumberOperation.POWER && call.recording() && !call.allows(FeatureLevel.RELEASE_8);
+            replace(call, record, matches, numbers, places, results, differs, event);
             reply(call, path.legacy(), numbers, places, last);
         }
     }
 
     private static void replace(
-            SlotCall call, long record, Matches matches, Document numbers, long[] places, NativeBytes results, boolean large,
+            SlotCall call, long record, Matches matches, Document numbers, long[] places, NativeBytes results, boolean differs,
             String event) {
         try (JsonEdit edit = new JsonEdit(call, 1, record, matches.size())) {
-            if (large) {
+            if (differs) {
                 edit.repeatDocument();
             }
             edit.requireLength(growth(edit.document(), matches, numbers, places));

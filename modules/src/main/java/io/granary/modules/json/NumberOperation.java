@@ -4,6 +4,7 @@ import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.JsonType;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.math.RoundedMath;
 import java.math.BigInteger;
 
 /**
@@ -65,7 +66,7 @@ enum NumberOperation {
 
         @Override
         double ofDoubles(double left, double right) {
-            return Math.pow(left, right);
+            return RoundedMath.pow(left, right);
         }
     };
 

@@ -2,6 +2,7 @@ package io.granary.slots.geo;
 
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.math.RoundedMath;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.List;
@@ -36,11 +37,11 @@ public record GeoPosition(double longitude, double latitude) {
         for (GeoPosition position : positions) {
             double latitude = radians(position.latitude);
             double longitude = radians(position.longitude);
-            x += Math.cos(latitude) * Math.cos(longitude);
-            y += Math.cos(latitude) * Math.sin(longitude);
-            z += Math.sin(latitude);
+            x += StrictMath.cos(latitude) * StrictMath.cos(longitude);
+            y += StrictMath.cos(latitude) * StrictMath.sin(longitude);
+            z += StrictMath.sin(latitude);
         }
-        return new GeoPosition(degrees(Math.atan2(y, x)), degrees(Math.atan2(z, Math.sqrt(x * x + y * y))));
+        return new GeoPosition(degrees(StrictMath.atan2(y, x)), degrees(StrictMath.atan2(z, Math.sqrt(x * x + y * y))));
     }
 
     private static String text(double degrees) {
@@ -57,8 +58,8 @@ public record GeoPosition(double longitude, double latitude) {
 
     /** As {@link #metersTo}, but exact to the last digit. This takes several times as long. */
     double exactMetersTo(GeoPosition other) {
-        double chord = chord(longitude, latitude, other.longitude, other.latitude);
-        return chord == 0 ? metersBetweenLatitudes(other) : 2 * EARTH_RADIUS_METERS * ArcSine.of(Math.sqrt(chord));
+        double chord = chord(longitude, latitude, other.longitude, other.latitude, true);
+        return chord == 0 ? metersBetweenLatitudes(other) : 2 * EARTH_RADIUS_METERS * RoundedMath.asin(Math.sqrt(chord));
     }
 
     /** The distance from {@code other} to the position with this longitude and the latitude of {@code other}. */
@@ -75,22 +76,29 @@ public record GeoPosition(double longitude, double latitude) {
     }
 
     private static double meters(double longitude1, double latitude1, double longitude2, double latitude2) {
-        double chord = chord(longitude1, latitude1, longitude2, latitude2);
+        double chord = chord(longitude1, latitude1, longitude2, latitude2, false);
         return chord == 0
-                ? metersBetweenLatitudes(latitude1, latitude2) : 2 * EARTH_RADIUS_METERS * Math.asin(Math.sqrt(chord));
+                ? metersBetweenLatitudes(latitude1, latitude2) : 2 * EARTH_RADIUS_METERS * StrictMath.asin(Math.sqrt(chord));
     }
 
     /** The square of half the chord between two positions, by the haversine formula; 0 if they have the same longitude. */
-    private static double chord(double longitude1, double latitude1, double longitude2, double latitude2) {
-        double halfLongitudes = Math.sin((radians(longitude2) - radians(longitude1)) / 2);
+    private static double chord(double longitude1, double latitude1, double longitude2, double latitude2, boolean exact) {
+        double halfLongitudes = sin((radians(longitude2) - radians(longitude1)) / 2, exact);
         if (halfLongitudes == 0) {
             return 0;
         }
         double radians1 = radians(latitude1);
         double radians2 = radians(latitude2);
-        double halfLatitudes = Math.sin((radians2 - radians1) / 2);
-        return halfLatitudes * halfLatitudes
-                + Math.cos(radians1) * Math.cos(radians2) * halfLongitudes * halfLongitudes;
+        double halfLatitudes = sin((radians2 - radians1) / 2, exact);
+        return halfLatitudes * halfLatitudes + cos(radians1, exact) * cos(radians2, exact) * halfLongitudes * halfLongitudes;
+    }
+
+    private static double sin(double angle, boolean exact) {
+        return exact ? RoundedMath.sin(angle) : StrictMath.sin(angle);
+    }
+
+    private static double cos(double angle, boolean exact) {
+        return exact ? RoundedMath.cos(angle) : StrictMath.cos(angle);
     }
 
     static double radians(double degrees) {

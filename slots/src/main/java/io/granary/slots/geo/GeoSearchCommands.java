@@ -9,6 +9,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.slots.command.Command;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.geo.GeoQuery.Form;
@@ -160,7 +161,8 @@ public final class GeoSearchCommands {
                 double score = query.storesDistance ? distance(query, matches.score(i)) : matches.score(i);
                 result.put(matches.member(i), score, matches.expiryMs(i));
             }
-            if (query.isNew()) {
+            // The distances of older versions and other servers depend on their processors.
+            if (query.isNew() || call.recording() && !call.allows(FeatureLevel.RELEASE_8)) {
                 result.repeatMembers();
             }
             result.store(query.storeArg, event);

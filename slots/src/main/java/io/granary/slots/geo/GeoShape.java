@@ -136,7 +136,7 @@ sealed interface GeoShape {
         double latitudes = GeoPosition.degrees(halfHeightMeters() / GeoPosition.EARTH_RADIUS_METERS);
         double north = latitude + latitudes;
         double south = latitude - latitudes;
-        double narrowest = Math.cos(GeoPosition.radians(latitude < 0 ? south : north));
+        double narrowest = StrictMath.cos(GeoPosition.radians(latitude < 0 ? south : north));
         double longitudes = GeoPosition.degrees(halfWidthMeters() / GeoPosition.EARTH_RADIUS_METERS / narrowest);
         return new Bounds(north, south, centre().longitude() + longitudes, centre().longitude() - longitudes);
     }

@@ -6,12 +6,12 @@ import java.util.function.DoubleUnaryOperator;
 /** The functions of numbers. The result for a value that is no number is {@code nan}. */
 final class NumberFunctions {
 
-    private static final double LN_2 = Math.log(2);
+    private static final double LN_2 = StrictMath.log(2);
 
     static final List<Function> TABLE = List.of(
-            of("log", Math::log),
+            of("log", StrictMath::log),
             of("log2", NumberFunctions::log2),
-            of("exp", Math::exp),
+            of("exp", StrictMath::exp),
             of("sqrt", Math::sqrt),
             of("abs", Math::abs),
             of("ceil", Math::ceil),
@@ -27,6 +27,6 @@ final class NumberFunctions {
     /** The logarithm to base 2. It is exact for powers of 2, as in C. */
     private static double log2(double number) {
         int exponent = Math.getExponent(number);
-        return exponent <= Double.MAX_EXPONENT && Math.scalb(1.0, exponent) == number ? exponent : Math.log(number) / LN_2;
+        return exponent <= Double.MAX_EXPONENT && Math.scalb(1.0, exponent) == number ? exponent : StrictMath.log(number) / LN_2;
     }
 }

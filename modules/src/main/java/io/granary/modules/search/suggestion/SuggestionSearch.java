@@ -46,7 +46,7 @@ final class SuggestionSearch {
             double score = candidate.equals(typed)
                     ? EQUAL
                     : (float) (Suggestion.scoreIn(fields.value()) / Math.sqrt(1 + Math.abs(candidate.length() - typed.length()))
-                        * Math.exp(-2.0 * errors));
+                        * StrictMath.exp(-2.0 * errors));
             best.add(new Suggestion(text, score, Suggestion.payloadIn(fields.value())));
             if (best.size() > wanted) {
                 best.remove();

@@ -25,7 +25,7 @@ final class Proximity {
             word.moveTo(document);
             word.readPlaces(document);
             if (!word.isAtEnd()) {
-                squares += previous == null ? 0 : Math.pow(word.distanceTo(previous), 2);
+                squares += previous == null ? 0 : StrictMath.pow(word.distanceTo(previous), 2);
                 previous = word;
             }
         }

@@ -62,7 +62,7 @@ public enum Scorer {
      */
     double rarity(int documents, int withWord) {
         return switch (this) {
-            case BM25STD, BM25STD_TANH, BM25STD_NORM -> Math.log1p((documents - withWord + 0.5) / (withWord + 0.5));
+            case BM25STD, BM25STD_TANH, BM25STD_NORM -> StrictMath.log1p((documents - withWord + 0.5) / (withWord + 0.5));
             case TFIDF, TFIDF_DOCNORM, BM25 -> Math.getExponent(1 + (documents + 1.0) / Math.max(1, withWord));
             case DISMAX -> 1;
             case DOCSCORE, HAMMING -> 0;

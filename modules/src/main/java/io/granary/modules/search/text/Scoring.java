@@ -234,7 +234,7 @@ public final class Scoring {
             if (scorer == Scorer.BM25STD_NORM) {
                 scores.multiply(document, 1 / highest);
             } else if (scorer == Scorer.BM25STD_TANH && score > 0) {
-                scores.multiply(document, Math.tanh(score / TANH_DIVISOR) / score);
+                scores.multiply(document, StrictMath.tanh(score / TANH_DIVISOR) / score);
             }
         }
     }

@@ -9,7 +9,7 @@ enum Operator {
     CLOSE(")", 7, 0, null),
     NOT("!", 6, 1, (_, b) -> Operand.of(!b.isTrue())),
     NOT_WORD("not", 6, 1, NOT.function),
-    POWER("**", 5, 2, (a, b) -> new Operand.Numeric(Math.pow(a.number(), b.number()))),
+    POWER("**", 5, 2, (a, b) -> new Operand.Numeric(StrictMath.pow(a.number(), b.number()))),
     TIMES("*", 4, 2, (a, b) -> new Operand.Numeric(a.number() * b.number())),
     DIVIDED("/", 4, 2, (a, b) -> new Operand.Numeric(a.number() / b.number())),
     REMAINDER("%", 4, 2, (a, b) -> new Operand.Numeric(a.number() % b.number())),
