@@ -87,10 +87,17 @@ final class Claim {
                 && (pending.consumer() != consumer.number() || pending.deliveredMs() != options.deliveredMs());
     }
 
-    /** Makes an entry pending that was not pending, if it exists in the stream. */
+    /**
+     * Makes an entry pending that was not pending, if it exists in the stream. A primary leaves out JUSTID only for a deleted entry that is
+     * pending in a moved stream. Older versions and Redis ignore that request.
+     */
     void missing(StreamId id) {
         if (entries.find(id.ms(), id.sequence())) {
             claim(id.ms(), id.sequence(), 1);
+        } else if (call.settings().streamed() && !options.justId()) {
+            pending.put(group.number(), id.ms(), id.sequence(), consumer.number(), options.deliveredMs(), options.deliveriesAfter(1));
+            call.changedMany(1);
+            call.repeatPart(call.argc());
         }
     }
 

@@ -95,12 +95,8 @@ public final class ProducerCommands {
             throw Errors.err("idempotent ID must be non-empty");
         }
         StreamValue stream = stream(call);
-        if (!stream.entries().find(entry.ms(), entry.sequence())) {
-            if (call.settings().streamed()) {
-                // the entry was trimmed as soon as it was added
-                call.reply().ok();
-                return;
-            }
+        // a primary also remembers the IDs of entries that it has deleted
+        if (!call.settings().streamed() && !stream.entries().find(entry.ms(), entry.sequence())) {
             throw Errors.err("No such message in stream");
         }
         IdempotentIds ids = new IdempotentIds(stream);

@@ -22,29 +22,37 @@ final class ReferenceTrim {
     private long removed;
     private @Nullable StreamId lastRemoved;
 
-    ReferenceTrim(StreamValue stream, NodeWriter writer, StreamTrim trim, @Nullable OlderEffects older) {
+    ReferenceTrim(StreamValue stream, StreamTrim trim, @Nullable OlderEffects older) {
         this.stream = stream;
-        this.writer = writer;
+        this.writer = new NodeWriter(stream.tree());
         this.trim = trim;
         this.older = older;
         this.groups = stream.consumerGroups();
         this.entry = stream.entries();
     }
 
-    /** Returns the last ID that was removed, or null. */
-    @Nullable StreamId run() {
+    void run() {
         boolean more = entry.range(StreamId.MIN, StreamId.MAX).next();
         while (more && !(trim.byLength() && stream.length() <= trim.length())) {
             long entries = stream.tree().entries();
             if (trim.limit() > 0 && removed + entries > trim.limit()) {
-                return lastRemoved;
+                return;
             }
             boolean whole = writer.coversNode(trim);
             List<StreamId> node = node(entries);
             node.forEach(this::remove);
-            more = whole && entry.range(node.getLast().next(), StreamId.MAX).next();
+            more = whole && !node.getLast().equals(StreamId.MAX) && entry.range(node.getLast().next(), StreamId.MAX).next();
         }
+    }
+
+    /** The last ID that was removed, or null. It is also right after memory has run out. */
+    @Nullable StreamId lastRemoved() {
         return lastRemoved;
+    }
+
+    /** Whether an entry has stayed because a group refers to it. As in Redis, the borders of nodes then decide where MAXLEN stops. */
+    boolean hasSkipped() {
+        return skipped;
     }
 
     /** The IDs of the entries in a node. The cursor must be at the first of them. */
@@ -58,7 +66,10 @@ final class ReferenceTrim {
 
     private void remove(StreamId id) {
         boolean stays = trim.byLength() ? stream.length() <= trim.length() : !trim.isBefore(id.ms(), id.sequence());
-        if (stays || trim.references() == References.ACKED && groups.refersTo(id)) {
+        if (stays) {
+            return;
+        }
+        if (trim.references() == References.ACKED && groups.refersTo(id)) {
             skipped = true;
             return;
         }

@@ -121,25 +121,26 @@ final class SectionEffects {
                 .arg("IDMP-MAXSIZE").arg(Listpack.integer(bytes, Listpack.next(bytes, content)));
     }
 
-    /** Repeats an idempotent ID. As in Redis, a replica knows it only if its entry is still in the stream. */
     private void idempotentId(MemorySegment bytes, long content) {
         long ms = Listpack.next(bytes, content);
         StreamId id = new StreamId(Listpack.integer(bytes, ms), Listpack.integer(bytes, Listpack.next(bytes, ms)));
-        if (stream.entries().find(id.ms(), id.sequence())) {
-            name(name(request("XIDMPRECORD", 5), producer), name(bytes, content)).arg(id.toString());
-        }
+        name(name(request("XIDMPRECORD", 5), producer), name(bytes, content)).arg(id.toString());
     }
 
-    /** Makes an entry pending. As in Redis, a replica ignores the request if the entry was deleted from the stream. */
+    /** Makes an entry pending. The request for a deleted entry lacks JUSTID: see {@link Claim#missing}. */
     private void owned(MemorySegment bytes, long content) {
         long ms = Listpack.integer(bytes, content);
         long sequence = Listpack.integer(bytes, Listpack.next(bytes, content));
         ConsumerGroup of = group();
         PendingEntries pending = of.pending();
         if (pending.find(of.number(), ms, sequence)) {
-            name(name(request("XCLAIM", 14), group), consumer).arg(0).arg(pending.id().toString())
+            boolean exists = stream.entries().find(ms, sequence);
+            name(name(request("XCLAIM", exists ? 14 : 13), group), consumer).arg(0).arg(pending.id().toString())
                     .arg("TIME").arg(pending.deliveredMs()).arg("RETRYCOUNT").arg(pending.deliveries())
-                    .arg("FORCE").arg("JUSTID").arg("LASTID").arg(of.lastId().toString());
+                    .arg("FORCE").arg("LASTID").arg(of.lastId().toString());
+            if (exists) {
+                effects.arg("JUSTID");
+            }
         }
     }
 }

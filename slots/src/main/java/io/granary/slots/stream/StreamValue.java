@@ -10,7 +10,6 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
-import io.granary.slots.stream.DeletionOptions.References;
 import io.granary.slots.tree.IdTree;
 import io.granary.slots.tree.KeyedTree;
 import io.granary.slots.tree.Trees;
@@ -193,15 +192,5 @@ public final class StreamValue {
         }
         new NodeWriter(tree).delete(entry);
         return true;
-    }
-
-    /** Removes entries from the beginning. If the references of groups matter, returns the last removed ID, else null. */
-    @Nullable StreamId trim(StreamTrim trim, @Nullable OlderEffects older) {
-        NodeWriter writer = new NodeWriter(tree);
-        if (trim.references() == References.KEEPREF) {
-            writer.trim(trim);
-            return null;
-        }
-        return new ReferenceTrim(this, writer, trim, older).run();
     }
 }

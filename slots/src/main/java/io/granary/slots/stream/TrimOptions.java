@@ -29,6 +29,7 @@ final class TrimOptions {
     private final boolean add;
 
     private boolean noMakeStream;
+    private int strategyArg;
     private int thresholdArg;
     private long length = -1;
     private @Nullable StreamId minId;
@@ -38,8 +39,8 @@ final class TrimOptions {
     private boolean limited;
     private @Nullable References references;
     private @Nullable OlderEffects older;
-    /** The last ID that a trim with regard to the groups' references has removed. */
-    private @Nullable StreamId lastRemoved;
+    /** The trim that has run, if the references of groups matter. */
+    private @Nullable ReferenceTrim referenceTrim;
     private int at = FIRST_OPTION;
     /** The arguments with the producer and the idempotent ID of XADD, or 0. */
     private int producerArg;
@@ -158,7 +159,7 @@ final class TrimOptions {
         if (thresholdArg != 0) {
             throw TWO_STRATEGIES;
         }
-        at++;
+        strategyArg = at++;
         if (at + 1 < call.argc() && (isSign('~', at) || isSign('=', at))) {
             approximate = isSign('~', at);
             at++;
@@ -194,9 +195,15 @@ final class TrimOptions {
             return 0;
         }
         long before = stream.length();
+        StreamTrim trim = new StreamTrim(length, minId, approximate, limit, references == null ? References.KEEPREF : references);
         try {
-            lastRemoved = stream.trim(new StreamTrim(
-                    length, minId, approximate, limit, references == null ? References.KEEPREF : references), older);
+            if (trim.references() == References.KEEPREF) {
+                new NodeWriter(stream.tree()).trim(trim);
+            } else {
+                referenceTrim = new ReferenceTrim(stream, trim, older);
+                referenceTrim.run();
+                inexact |= trim.byLength() && referenceTrim.hasSkipped();
+            }
         } catch (MemoryExhaustedException _) {
             // If memory runs out, the remaining entries stay, on replicas as well.
             inexact = true;
@@ -238,12 +245,9 @@ final class TrimOptions {
             }
             if (generatedId != null && i == at) {
                 effects.arg(generatedId.toString());
-            } else if (repeatsById() && i == thresholdArg - 2) {
-                effects.arg("MINID");
-            } else if (approximate && i == thresholdArg - 1) {
-                effects.arg("=");
-            } else if (inexact && i == thresholdArg) {
-                rewriteThreshold(stream, effects);
+            } else if (inexact && i == strategyArg) {
+                rewriteStrategy(stream, effects);
+                i = thresholdArg;
             } else {
                 effects.arg(request, i);
             }
@@ -251,20 +255,29 @@ final class TrimOptions {
     }
 
     /**
-     * Whether replicas get the ID behind the last removed entry. Entries that groups refer to may stay between removed ones, so
-     * neither the number of entries nor the first ID tells which entries were removed.
+     * Writes the arguments from the strategy to the threshold. Entries that groups refer to may stay between removed ones. Then neither the
+     * number of entries nor the first ID tells which entries were removed, so replicas get the ID after the last removed entry.
      */
-    private boolean repeatsById() {
-        return approximate && references != null && references != References.KEEPREF;
+    private void rewriteStrategy(StreamValue stream, Effects effects) {
+        if (referenceTrim == null) {
+            exactly(effects.arg(call.request(), strategyArg));
+            if (minId == null) {
+                effects.arg(stream.length());
+            } else {
+                effects.arg(stream.firstNodeId().toString());
+            }
+            return;
+        }
+        StreamId last = referenceTrim.lastRemoved();
+        if (StreamId.MAX.equals(last)) {
+            exactly(effects.arg("MAXLEN")).arg(0);
+        } else {
+            exactly(effects.arg("MINID")).arg((last == null ? StreamId.MIN : last.next()).toString());
+        }
     }
 
-    private void rewriteThreshold(StreamValue stream, Effects effects) {
-        if (repeatsById()) {
-            effects.arg((lastRemoved == null ? StreamId.MIN : lastRemoved.next()).toString());
-        } else if (minId == null) {
-            effects.arg(stream.length());
-        } else {
-            effects.arg(stream.firstNodeId().toString());
-        }
+    /** Writes the sign of an exact trim, if the request has a sign. */
+    private Effects exactly(Effects effects) {
+        return thresholdArg > strategyArg + 1 ? effects.arg("=") : effects;
     }
 }
