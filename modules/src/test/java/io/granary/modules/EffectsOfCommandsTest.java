@@ -617,6 +617,38 @@ class EffectsOfCommandsTest {
         return inTurn(WHOLE);
     }
 
+    @TestFactory
+    Stream<DynamicTest> aResultThatDependsOnTheFormOfAValueIsSentItself() {
+        return inTurn("""
+            ZADD z 1 a 2 b 2 c 2 d         -> ZADD z 1 a 2 b 2 c 2 d
+            ZRANGESTORE y z [d + BYLEX     -> MULTI; DEL y; ZADD y 2 d; EXEC
+            ZRANGESTORE y z 0 9 BYSCORE LIMIT -1 1 -> DEL y
+            ZREMRANGEBYLEX z - [b          -> ZREMRANGEBYRANK z 0 1
+            ZREMRANGEBYLEX z - [c          -> ZREMRANGEBYLEX z - [c
+            SADD set b a                   -> SADD set b a
+            SORT set BY w* ALPHA STORE l   -> MULTI; DEL l; RPUSH l b a; EXEC
+            XADD s 1 a 1                   -> XADD s 1 a 1
+            XADD s ACKED MAXLEN 1 2 a 2    -> XADD s ACKED MAXLEN 1 2 a 2
+            XGROUP CREATE s g 3            -> XGROUP CREATE s g 3
+            XCLAIM s g c 0 2 FORCE JUSTID RETRYCOUNT 1 -> XCLAIM s g c 0 2-0 TIME 2000000000000 RETRYCOUNT 1 FORCE JUSTID LASTID 3-0
+            XADD s ACKED MAXLEN 1 3 a 3    -> XADD s ACKED MINID 3-1 3 a 3
+            XADD s ACKED MAXLEN = 0 LAST a 4 -> XADD s ACKED MINID = 0-0 LAST a 4
+            XGROUP SETID s g $             -> XGROUP SETID s g $
+            XTRIM s MAXLEN 1 ACKED         -> XTRIM s MAXLEN 0 ACKED
+            """.replace("LAST ", "18446744073709551615-18446744073709551615 "));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> anOlderReplicaGetsTheResultsThatWouldDependOnItsProcessor() {
+        node.replicaLevel(FeatureLevel.RELEASE_7);
+        return inTurn("""
+            GEOADD g 13 38 a               -> zadd g 3479065152021743 a
+            GEORADIUSBYMEMBER g a 1 km STOREDIST z -> MULTI; DEL z; ZADD z 0 a; EXEC
+            JSON.SET j $ [2]               -> JSON.SET j $ [2]
+            JSON.NUMPOWBY j $[0] 0.5       -> JSON.SET j $ [1.4142135623730951]
+            """);
+    }
+
     /** Entries that a group has not acknowledged stay between those that go. */
     @ParameterizedTest
     @ValueSource(strings = {

@@ -187,6 +187,7 @@ public final class DumpCommands {
     private static void put(SlotCall call, long previous, RdbValue value, long expiryMs, RestoreOptions options) {
         int formerType = call.formerType(call.store(), previous);
         long record = value.isInParts() ? putParts(call, value, expiryMs) : putWhole(call, value, expiryMs);
+        record = DataTypes.KINDS.of(value.type()).applyLimits(call.store(), record, call.hash(KEY), call.settings().limits());
         if (previous != SlotStore.NONE) {
             call.store().announce(record);
         }

@@ -189,6 +189,7 @@ public class NodeCall extends SlotCall {
         return answers == null;
     }
 
+    @Override
     public boolean isOfScript() {
         return ofScript;
     }

@@ -379,10 +379,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             }
         }
 
-        /**
-         * Type and encoding. The parts of a set that is called an intset, or of which no member expires any more, consist of members
-         * only.
-         */
+        /** Type and encoding. The parts of a set of which no member expires any more consist of members only. */
         private byte kind() {
             if (asList) {
                 return PackedRecords.part(Encoding.QUICKLIST.kind(ValueType.LIST));
@@ -392,7 +389,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             if (type == ValueType.SET && encoding.hasExpiries() && !encoding.expires()) {
                 return PackedRecords.part(Encoding.HASHTABLE.kind(type));
             }
-            return PackedRecords.part(encoding == Encoding.INTSET ? Encoding.LISTPACK.kind(type) : value.kind());
+            return PackedRecords.part(value.kind());
         }
 
         @Override

@@ -76,7 +76,8 @@ final class ShadowKeys implements KeyBatch.Taker {
         }
     }
 
-    private static void complete(LoadedKey key, long record) {
+    private void complete(LoadedKey key, long stored) {
+        long record = DataTypes.KINDS.of(key.type).applyLimits(key.store, stored, key.hash, limits);
         key.store.accessClock(record, key.accessClock);
         if (key.blessed) {
             key.store.notes().bless(record, true);

@@ -53,10 +53,11 @@ public final class ValueIntake {
         do {
             record = kind.add(store, record, hash, value.bytes().segment(), 0, limits);
         } while (value.nextPart());
-        if (!store.isLarge(record)) {
+        if (!store.isLarge(record) && !Encoding.of(store.encoding(record)).isCompact()) {
             throw new IOException("a value does not fit into the memory of this node");
         }
-        if (store.newTrees().head(store.head(record)).elements() < value.entries()) {
+        long elements = store.isLarge(record) ? store.newTrees().head(store.head(record)).elements() : kind.size(store, record);
+        if (elements < value.entries()) {
             throw RdbException.ofValue("a " + value.type().text() + " has an element twice", 0);
         }
         return record;

@@ -18,8 +18,14 @@ import java.util.function.Consumer;
  * in a {@link FieldTree} if they are large. As soon as one element has an expiry, each of them gets one in the listpack: the last number of
  * the element, where 0 stands for none. The elements are then sorted by their expiries, and those without one are at the end. Redis has the
  * same format in files ({@code listpackex}).
+ *
+ * <p>A tree has the order of a keyed hash. But programs rely on the order of a listpack and of an intset. So a value stays packed while it
+ * has {@linkplain Encoding#isCompact such an encoding}, and a tree is always called "hashtable".
  */
 public abstract class FieldCollection implements ExpiringValue {
+    /** A larger value becomes a tree, whatever the directives allow. Each edit and each snapshot copies a packed value under the lock. */
+    protected static final int COMPACT_BYTES_MAX = 1 << 20;
+
     protected final SlotStore store;
     protected final MemorySegment memory;
     protected final long hash;
@@ -95,6 +101,25 @@ public abstract class FieldCollection implements ExpiringValue {
         store.keep(record);
         return tree();
     }
+
+    /** Converts a packed value into a tree if it is larger than its encoding allows. If memory runs out, it stays packed. */
+    public final void growIfTooLarge() {
+        growFor(store.valueLength(record));
+    }
+
+    /** As {@link #growIfTooLarge}, for a value that will take so many bytes. */
+    public final void growFor(long bytes) {
+        if (bytes > PackedValue.BYTES_MAX && !isLarge() && (bytes > COMPACT_BYTES_MAX || !encoding().isCompact())) {
+            FieldTree tree = treeOfType();
+            record = TreeGrowth.grow(tree, store, record, hash, () -> addAllTo(tree));
+            if (isLarge()) {
+                store.encoding(record, encoding().hashtable().code);
+            }
+        }
+    }
+
+    /** Adds the packed elements to a tree. */
+    protected abstract void addAllTo(FieldTree tree);
 
     // -- expiry
 

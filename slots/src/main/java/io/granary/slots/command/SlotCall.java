@@ -400,6 +400,11 @@ public class SlotCall extends KeyLookup {
         return false;
     }
 
+    /** Whether a script has sent the request. */
+    public boolean isOfScript() {
+        return false;
+    }
+
     /** Whether the caller has permission to run the request and to read every key. The patterns of SORT need this. */
     public boolean mayReadAllKeys() {
         return true;

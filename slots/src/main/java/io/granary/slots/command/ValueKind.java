@@ -33,6 +33,11 @@ public interface ValueKind {
         return Encoding.RAW;
     }
 
+    /** Converts a value from a file or a payload if the limits ask for another format than it came in. Returns the record. */
+    default long applyLimits(SlotStore store, long record, long hash, CollectionLimits limits) {
+        return record;
+    }
+
     /** Whether bytes from a peer are a packed value of this type, in which no length or offset points outside of the value. */
     default boolean isValid(Encoding encoding, MemorySegment bytes, long offset, long length) {
         return Listpack.isValid(bytes, offset, length) && Listpack.count(bytes, offset) % together(encoding) == 0;
@@ -89,10 +94,7 @@ public interface ValueKind {
 
     // -- large values; a type without trees does not override these methods
 
-    /**
-     * Converts a packed value of more than {@link io.granary.slots.keyspace.PackedValue#BYTES_MAX} bytes to a tree. Returns the
-     * record, which may have moved.
-     */
+    /** Converts a packed value to a tree if it is too large for a record. Returns the record, which may have moved. */
     default long grow(SlotStore store, long record, long hash) {
         return record;
     }

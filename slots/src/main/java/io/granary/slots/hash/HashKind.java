@@ -6,7 +6,6 @@ import io.granary.slots.command.ExpiringValue;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
-import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
@@ -92,9 +91,8 @@ public final class HashKind implements ValueKind {
         PackedElement field = new PackedElement();
         PackedElement of = new PackedElement();
         // Each new field of a packed hash costs a walk over all others. The expiries may take a third of a part.
-        if (!value.isLarge() && Listpack.bytes(bytes, listpack) > 2 * PackedValue.BYTES_MAX) {
-            value.grow();
-        }
+        value.expect(Listpack.count(bytes, listpack) / STEP, 0, limits);
+        value.growFor(Listpack.bytes(bytes, listpack) / 2);
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long valueAt = Listpack.next(bytes, at);
             field.read(bytes, at);

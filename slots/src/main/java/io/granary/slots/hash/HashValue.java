@@ -2,8 +2,8 @@ package io.granary.slots.hash;
 
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.FieldCollection;
+import io.granary.slots.command.PackedScan;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The hash in a record, as a command reads and changes it. The caller holds the slot's lock.
  *
- * <p>A small hash is a listpack of fields and values, and one of more than {@link PackedValue#BYTES_MAX} a {@link FieldTree}. A hash is
- * never left empty: a command that removes the last field removes the key.
+ * <p>A small hash is a listpack of fields and values, and a large one a {@link FieldTree}. A hash is never left empty: a command that
+ * removes the last field removes the key.
  */
 public final class HashValue extends FieldCollection implements ExpiringMembers {
 
@@ -103,19 +103,19 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
         void visit(PackedElement field, PackedElement value, long expiryMs);
     }
 
-    /**
-     * Visits all fields of a small hash, or at least {@code count} fields of a large one from a cursor on. Returns the next
-     * cursor, or 0 at the end.
-     */
+    /** Visits the fields for one call of HSCAN. Returns the next cursor, or 0 at the end. */
     long scan(long from, long count, Visitor visitor) {
+        PackedElement field = new PackedElement();
         if (isLarge()) {
-            PackedElement field = new PackedElement();
             return tree().scan(from, count, entry -> visitor.visit(
                     field.read(entry.memory(), entry.fieldOffset(), entry.fieldLength()),
                     value.read(entry.memory(), entry.valueOffset(), entry.valueLength()), entry.expiryMs()));
         }
-        forEach(visitor);
-        return 0;
+        return PackedScan.scan(store, record, step(), from, count, element -> {
+            found = element;
+            showFound();
+            visitor.visit(field.read(memory, element), value, expiryMs);
+        });
     }
 
     /** Visits all fields. The hash must not change meanwhile. */
@@ -203,9 +203,6 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
         if (isLarge()) {
             boolean added = treeToChange().put(
                     field, fieldOffset, fieldLength, newValue, valueOffset, valueLength, fieldExpiryMs);
-            if (added && size() > limits.hashEntries()) {
-                callHashtable();
-            }
             noteExpiries();
             return added;
         }
@@ -272,23 +269,12 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
         }
     }
 
-    /** Converts a listpack into a tree if it is larger than a packed value may be. If memory runs out, it stays a listpack. */
-    void growIfTooLarge() {
-        if (!isLarge() && store.valueLength(record) > PackedValue.BYTES_MAX) {
-            grow();
+    @Override
+    protected void addAllTo(FieldTree fields) {
+        for (HashCursor packed = cursor(); packed.next(); ) {
+            PackedElement field = packed.field();
+            PackedElement of = packed.value();
+            fields.put(field.bytes(), field.offset(), field.length(), of.bytes(), of.offset(), of.length(), packed.expiryMs());
         }
-    }
-
-    /** Converts a packed hash of any size into a tree. */
-    void grow() {
-        HashCursor packed = cursor();
-        FieldTree fields = trees.fields();
-        record = TreeGrowth.grow(fields, store, record, hash, () -> {
-            while (packed.next()) {
-                PackedElement field = packed.field();
-                PackedElement of = packed.value();
-                fields.put(field.bytes(), field.offset(), field.length(), of.bytes(), of.offset(), of.length(), packed.expiryMs());
-            }
-        });
     }
 }

@@ -2,6 +2,7 @@ package io.granary.slots.keys;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.KeyOption;
 import io.granary.slots.command.SlotCall;
@@ -13,6 +14,7 @@ import io.granary.slots.list.ListCursor;
 import io.granary.slots.list.ListKind;
 import io.granary.slots.list.ListValue;
 import io.granary.slots.packed.DoubleParser;
+import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
@@ -20,6 +22,7 @@ import io.granary.slots.set.SetCursor;
 import io.granary.slots.set.SetValue;
 import io.granary.slots.sortedset.SortedSetCursor;
 import io.granary.slots.sortedset.SortedSetValue;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +36,9 @@ final class SortQuery implements AutoCloseable {
     private static final KeyOption STORE = new KeyOption(List.of("STORE"), List.of("BY", "GET"), List.of("LIMIT"));
     private static final int OPTIONS = 2;
 
+    /** The number of elements in one RPUSH for replicas. */
+    private static final int REPEATED_TOGETHER = 1024;
+
     private final SlotCall call;
     private final List<SortPattern> gets = new ArrayList<>();
     private final SortedElements elements = new SortedElements();
@@ -40,6 +46,12 @@ final class SortQuery implements AutoCloseable {
     private @Nullable SortPattern by;
     /** Whether the elements keep their order, because BY names the same key for all of them. */
     private boolean keepsOrder;
+    /** Whether elements with equal weights may keep the order of a set, here or on a replica. */
+    private boolean showsOrderOfSet;
+
+    /** Whether the elements come from a set that has no order. */
+    private boolean unordered;
+
     private boolean descending;
     private boolean alphabetic;
     private long offset;
@@ -179,16 +191,14 @@ final class SortQuery implements AutoCloseable {
         }
     }
 
-    /**
-     * Collects the members of a set. A set has no order to keep, so its members are sorted. Then replicas and scripts see the
-     * same order.
-     */
+    /** Collects the members of a set. Their order differs from node to node, so STORE and scripts always get them sorted. */
     private void gather(@Nullable SetValue set) {
         if (set == null) {
             // all members have expired
             return;
         }
-        if (keepsOrder) {
+        unordered = !set.encoding().isCompact();
+        if (keepsOrder && (storeArg > 0 || call.isOfScript() || unordered)) {
             keepsOrder = false;
             alphabetic = true;
             if (by != null) {
@@ -196,9 +206,14 @@ final class SortQuery implements AutoCloseable {
                 by = null;
             }
         }
+        showsOrderOfSet = alphabetic && by != null;
+        long first = keepsOrder ? first(set.size()) : 0;
+        long end = keepsOrder ? end(set.size()) : set.size();
         SetCursor cursor = new SetCursor(set);
-        while (cursor.next()) {
-            add(cursor.member());
+        for (long i = 0; i < end && cursor.next(); i++) {
+            if (i >= first) {
+                add(cursor.member());
+            }
         }
     }
 
@@ -247,7 +262,7 @@ final class SortQuery implements AutoCloseable {
     private void sort(long wanted) {
         elements.end();
         if (!keepsOrder && alphabetic) {
-            elements.sortByString(wanted, descending);
+            elements.sortByString(wanted, descending, unordered);
         } else if (!keepsOrder) {
             elements.sortByNumber(wanted, descending);
         }
@@ -292,6 +307,9 @@ final class SortQuery implements AutoCloseable {
                 if (list.length() > PackedValue.BYTES_MAX) {
                     lists.grow(keys, record, call.hash(storeArg));
                 }
+                if (showsOrderOfSet && call.recording()) {
+                    repeat(list.segment(), builder.count());
+                }
                 call.changedMany(builder.count());
                 call.alsoChanged(keys, storeArg, "sortstore");
             } else if (previous != SlotStore.NONE) {
@@ -300,6 +318,22 @@ final class SortQuery implements AutoCloseable {
             }
             call.reply().integer(builder.count());
         }
+    }
+
+    /** Replicates the stored list in place of the call. */
+    private void repeat(MemorySegment listpack, long count) {
+        call.rewriteAsDeletion(storeArg, false);
+        PackedElement element = new PackedElement();
+        long at = Listpack.first(0);
+        for (long left = count; left > 0; left -= REPEATED_TOGETHER) {
+            int together = (int) Math.min(left, REPEATED_TOGETHER);
+            Effects effects = call.rewrite(2 + together).arg("RPUSH").arg(call.request(), storeArg);
+            for (int i = 0; i < together; i++, at = Listpack.next(listpack, at)) {
+                element.read(listpack, at);
+                effects.argCopy(element.bytes(), element.offset(), element.length());
+            }
+        }
+        call.repeatNotes(storeArg, call.find(call.store(), storeArg));
     }
 
     @Override

@@ -70,13 +70,16 @@ final class SortedElements implements AutoCloseable {
         });
     }
 
-    void sortByString(long wanted, boolean descending) {
+    /** Sorts by weights that are strings. Elements with the same weight keep their order, unless {@code thenByBytes} is true. */
+    void sortByString(long wanted, boolean descending, boolean thenByBytes) {
         sort(wanted, descending, (one, two) -> {
             long first = Listpack.next(bytes.segment(), one);
             long second = Listpack.next(bytes.segment(), two);
             int difference = Long.compare(Listpack.integer(bytes.segment(), first), Listpack.integer(bytes.segment(), second));
-            return difference != 0
-                    ? difference : compare(Listpack.next(bytes.segment(), first), Listpack.next(bytes.segment(), second));
+            if (difference == 0) {
+                difference = compare(Listpack.next(bytes.segment(), first), Listpack.next(bytes.segment(), second));
+            }
+            return difference == 0 && thenByBytes ? compare(one, two) : difference;
         });
     }
 

@@ -71,6 +71,11 @@ public enum Encoding {
         };
     }
 
+    /** Whether Redis would store the value as a listpack or an intset. Then its elements have an order, and one scan returns them all. */
+    public boolean isCompact() {
+        return hashtable() != this;
+    }
+
     /** The variant of this encoding with room for expiries, for a set or hash of which an element expires, or none. */
     public Encoding expiring(boolean any) {
         return switch (this) {

@@ -12,10 +12,7 @@ import java.lang.foreign.ValueLayout;
  * <p>An edit allocates memory before it changes anything. So an edit that runs out of memory changes nothing.
  */
 public final class PackedValue {
-    /**
-     * The largest packed value, whatever its OBJECT ENCODING. Larger values are trees. So an edit never copies more bytes than
-     * this.
-     */
+    /** Larger values are trees, so that an edit copies few bytes. Only hashes and sets that must keep their order stay packed longer. */
     public static final int BYTES_MAX = 8192;
 
     private final SlotStore store;

@@ -88,14 +88,9 @@ public final class IntegerSet {
         return -1 - low;
     }
 
-    /** Writes the elements of a listpack as an intset. All elements must be integers. Returns the length of the intset. */
-    public static long writeSorted(MemorySegment memory, long listpack, int count, MemorySegment into) {
-        long[] values = new long[count];
-        long at = Listpack.first(listpack);
-        for (int i = 0; i < count; i++) {
-            values[i] = Listpack.integer(memory, at);
-            at = Listpack.next(memory, at);
-        }
+    /** Sorts different integers, and writes them as an intset. Returns the length of the intset. */
+    public static long writeSorted(long[] values, MemorySegment into) {
+        int count = values.length;
         Arrays.sort(values);
         int width = Math.max(widthOf(values[0]), widthOf(values[count - 1]));
         writeHeader(into, 0, width, count);

@@ -86,11 +86,11 @@ final class IntegerMembers {
         }
     }
 
-    /** Converts a listpack that contains only integers into an intset. */
-    static long ofListpack(SlotStore store, long record, long hash, int count) {
+    /** Replaces the value with an intset of these different integers. */
+    static long overwrite(SlotStore store, long record, long hash, long[] values) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment integers = arena.allocate(IntegerSet.HEADER_BYTES + (long) count * Long.BYTES);
-            long bytes = IntegerSet.writeSorted(store.memory(), store.valueOffset(record), count, integers);
+            MemorySegment integers = arena.allocate(IntegerSet.HEADER_BYTES + (long) values.length * Long.BYTES);
+            long bytes = IntegerSet.writeSorted(values, integers);
             return store.overwrite(record, hash, integers, 0, bytes, Encoding.INTSET.kind(ValueType.SET), store.expiry(record));
         }
     }

@@ -7,10 +7,10 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
-import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
@@ -77,6 +77,22 @@ public final class SetKind implements ValueKind {
     }
 
     @Override
+    public long applyLimits(SlotStore store, long record, long hash, CollectionLimits limits) {
+        if (store.encoding(record) == Encoding.LISTPACK.code) {
+            return record;
+        }
+        SetValue set = new SetValue(store, record, hash);
+        try {
+            set.expect(set.size(), limits);
+            set.packIntegers(limits);
+            set.growIfTooLarge();
+        } catch (MemoryExhaustedException _) {
+            // The set is complete in its present encoding.
+        }
+        return set.record();
+    }
+
+    @Override
     public ExpiringValue expiring(SlotStore store, long record, Trees trees) {
         return new SetValue(store, record, store.hash(record), trees, 0);
     }
@@ -105,16 +121,13 @@ public final class SetKind implements ValueKind {
         PackedElement member = new PackedElement();
         int step = set.step();
         // Each new member of a packed set costs a walk over all others.
-        boolean grows = Listpack.bytes(bytes, listpack) > PackedValue.BYTES_MAX;
+        set.expect(Listpack.count(bytes, listpack) / step, limits);
+        set.growFor(Listpack.bytes(bytes, listpack));
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
             set.add(member.read(bytes, at), limits);
             long expiryMs = step == 1 ? ExpiringMembers.NO_EXPIRY : SetValue.expiry(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
                 set.expire(member.bytes(), member.offset(), member.length(), expiryMs, limits);
-            }
-            if (grows && !set.isLarge() && set.isCalledHashtable()) {
-                grows = false;
-                set.grow();
             }
         }
         return set.record();

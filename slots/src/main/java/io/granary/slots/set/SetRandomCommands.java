@@ -233,17 +233,7 @@ public final class SetRandomCommands {
         ElementScan scan = ElementScan.of(call, ValueType.SET);
         SetValue set = SetValue.toRead(call, 1);
         scan.begin(set != null);
-        if (set != null && set.isLarge() && set.isCalledHashtable()) {
-            scan.end(set.scan(scan.cursor(), scan.count(), member -> reply(call, scan, member)));
-            return;
-        }
-        if (set != null) {
-            SetCursor cursor = new SetCursor(set);
-            while (cursor.next()) {
-                reply(call, scan, cursor.member());
-            }
-        }
-        scan.end(0);
+        scan.end(set == null ? 0 : set.scan(scan.cursor(), scan.count(), member -> reply(call, scan, member)));
     }
 
     private static void reply(SlotCall call, ElementScan scan, PackedElement member) {

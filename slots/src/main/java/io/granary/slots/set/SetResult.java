@@ -73,14 +73,7 @@ final class SetResult implements AutoCloseable {
 
     /** Converts the set into an intset if all members are integers. */
     void packIntegers() {
-        SetCursor cursor = new SetCursor(set);
-        boolean only = set.size() > 0;
-        while (only && cursor.next()) {
-            only = cursor.member().isInteger();
-        }
-        if (only) {
-            set.packIntegers(limits);
-        }
+        set.packIntegers(limits);
     }
 
     void reply() {

@@ -2,8 +2,8 @@ package io.granary.slots.set;
 
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.FieldCollection;
+import io.granary.slots.command.PackedScan;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The set in a record, as a command reads and changes it. A set of few integers is an intset, and any other small set is a
- * listpack. The encoding changes at the limits of Redis: see t_set.c. Independently of the name of the encoding, a set of more than {@link
- * PackedValue#BYTES_MAX} is a {@link FieldTree}. The caller holds the slot's lock.
+ * listpack. The encoding changes at the limits of Redis: see t_set.c. A large set is a {@link FieldTree}. The caller
+ * holds the slot's lock.
  *
  * <p>A set is never left empty: a command that removes the last member removes the key.
  */
@@ -123,17 +123,9 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         return Listpack.EMPTY_BYTES;
     }
 
-    boolean isCalledHashtable() {
-        return encoding() == encoding().hashtable();
-    }
-
-    private boolean hasIntegersOnly() {
-        return store.encoding(record) == Encoding.INTSET.code;
-    }
-
     /** Whether the members are stored as an intset in the format of Redis. */
     boolean isIntegerSet() {
-        return hasIntegersOnly() && !isLarge();
+        return store.encoding(record) == Encoding.INTSET.code;
     }
 
     @Override
@@ -155,7 +147,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         if (isLarge()) {
             return tree().size();
         }
-        return hasIntegersOnly() ? IntegerSet.count(memory, start()) : Listpack.count(memory, start()) / step();
+        return isIntegerSet() ? IntegerSet.count(memory, start()) : Listpack.count(memory, start()) / step();
     }
 
     /** The number of members that the client sees. On a replica, for example, expired members remain until the primary removes them. */
@@ -189,7 +181,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
             expiryMs = present ? members.entry().expiryMs() : NO_EXPIRY;
             return present;
         }
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             return IntegerText.is(bytes, offset, length)
                     && IntegerSet.find(memory, start(), IntegerText.parse(bytes, offset, length)) >= 0;
         }
@@ -229,7 +221,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
             expiryMs = members.entry().expiryMs();
             return read(members.entry(), into);
         }
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             return into.read(IntegerSet.get(memory, start(), (int) index));
         }
         long element = Listpack.skip(memory, Listpack.first(start()), (int) index * step());
@@ -237,9 +229,22 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         return into.read(memory, element);
     }
 
-    /** Visits members of a large set from a cursor on, at least {@code count} of them. Returns the next cursor, or 0 at the end. */
+    /** Visits the members for one call of SSCAN. Returns the next cursor, or 0 at the end. */
     long scan(long cursor, long count, Consumer<PackedElement> visitor) {
+        if (isIntegerSet()) {
+            for (SetCursor all = new SetCursor(this); all.next(); ) {
+                visitor.accept(all.member());
+            }
+            return 0;
+        }
         PackedElement member = new PackedElement();
+        if (!isLarge()) {
+            return PackedScan.scan(store, record, step(), cursor, count, element -> {
+                if (isVisible(expiryOf(element))) {
+                    visitor.accept(member.read(memory, element));
+                }
+            });
+        }
         return tree().scan(cursor, count, entry -> {
             if (isVisible(entry.expiryMs())) {
                 visitor.accept(read(entry, member));
@@ -255,7 +260,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     /** Chooses the encoding before a command adds members. {@code members} counts all members in the command, new or not. */
     void expect(long members, CollectionLimits limits) {
-        if (members > (hasIntegersOnly() ? limits.setIntegers() : limits.setEntries())) {
+        if (members > (isIntegerSet() ? limits.setIntegers() : limits.setEntries())) {
             packAs(encoding().hashtable());
         }
     }
@@ -268,37 +273,11 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
     /** @param isNew whether the caller knows that the set lacks the member. A packed set then needs no walk over all others */
     boolean add(MemorySegment bytes, long offset, int length, boolean isNew, CollectionLimits limits) {
         if (isLarge()) {
-            return addToTree(bytes, offset, length, limits);
+            return treeToChange().add(bytes, offset, length);
         }
         boolean added = pack(bytes, offset, length, isNew, limits);
         growIfTooLarge();
         return added;
-    }
-
-    /** Adds a member to a large set, and updates the name of the encoding as Redis does. */
-    private boolean addToTree(MemorySegment bytes, long offset, int length, CollectionLimits limits) {
-        FieldTree members = treeToChange();
-        if (!members.add(bytes, offset, length)) {
-            return false;
-        }
-        if (isCalledHashtable()) {
-            return true;
-        }
-        boolean integers = hasIntegersOnly() && IntegerText.is(bytes, offset, length);
-        if (integers && members.size() > limits.setIntegers()
-                || !integers && (members.size() > limits.setEntries() || length > limits.setValueBytes())) {
-            store.encoding(record, encoding().hashtable().code);
-        } else if (!integers && hasIntegersOnly()) {
-            store.encoding(record, Encoding.LISTPACK.code);
-        }
-        return true;
-    }
-
-    /** Converts a packed set into a tree if it is larger than a packed value may be. If memory runs out, it stays packed. */
-    void growIfTooLarge() {
-        if (!isLarge() && store.valueLength(record) > PackedValue.BYTES_MAX) {
-            grow();
-        }
     }
 
     /** Gives this empty set the members of a large one without expiries, a leaf at a time. */
@@ -312,21 +291,16 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         }
     }
 
-    /** Converts a packed set of any size into a tree. */
-    void grow() {
-        SetCursor packed = SetCursor.ofAll(this);
-        FieldTree members = trees.set();
-        record = TreeGrowth.grow(members, store, record, hash, () -> {
-            while (packed.next()) {
-                PackedElement member = packed.member();
-                members.put(member.bytes(), member.offset(), member.length(), member.bytes(), member.offset(), 0,
-                        packed.expiryMs());
-            }
-        });
+    @Override
+    protected void addAllTo(FieldTree members) {
+        for (SetCursor packed = SetCursor.ofAll(this); packed.next(); ) {
+            PackedElement member = packed.member();
+            members.put(member.bytes(), member.offset(), member.length(), member.bytes(), member.offset(), 0, packed.expiryMs());
+        }
     }
 
     private boolean pack(MemorySegment bytes, long offset, int length, boolean isNew, CollectionLimits limits) {
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             if (IntegerText.is(bytes, offset, length)) {
                 return add(IntegerText.parse(bytes, offset, length), limits);
             }
@@ -338,7 +312,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         if (!isNew && find(bytes, offset, length)) {
             return false;
         }
-        if (!isCalledHashtable() && (size() >= limits.setEntries() || length > limits.setValueBytes())) {
+        if (encoding().isCompact() && (size() >= limits.setEntries() || length > limits.setValueBytes())) {
             members.encoding(encoding().hashtable());
         }
         if (hasExpiries()) {
@@ -377,7 +351,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
             noteExpiries();
             return removed;
         }
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             int index = IntegerText.is(bytes, offset, length)
                     ? IntegerSet.find(memory, start(), IntegerText.parse(bytes, offset, length)) : -1;
             if (index >= 0) {
@@ -410,7 +384,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
             noteExpiries();
             return;
         }
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             record = IntegerMembers.removeAt(store, record, hash, index);
         } else {
             removeElement(Listpack.skip(memory, Listpack.first(start()), (int) index * step()));
@@ -426,7 +400,7 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     @Override
     public void expire(MemorySegment bytes, long offset, int length, long newExpiryMs, CollectionLimits limits) {
-        if (hasIntegersOnly()) {
+        if (isIntegerSet()) {
             boolean small = size() <= limits.setEntries() && limits.setValueBytes() >= IntegerText.BYTES_MAX;
             packAs(small ? Encoding.LISTPACK : Encoding.HASHTABLE);
         }
@@ -459,10 +433,19 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
         }
     }
 
-    /** Converts a listpack of integers into an intset if there are not too many. */
+    /** Converts the set into an intset if all members are integers, and not too many. */
     void packIntegers(CollectionLimits limits) {
-        if (!hasIntegersOnly() && !hasExpiries() && size() <= limits.setIntegers() && !isLarge()) {
-            record = IntegerMembers.ofListpack(store, record, hash, (int) size());
+        if (isIntegerSet() || hasExpiries() || size() == 0 || size() > Math.min(limits.setIntegers(), COMPACT_BYTES_MAX / Long.BYTES)) {
+            return;
         }
+        long[] values = new long[(int) size()];
+        SetCursor cursor = new SetCursor(this);
+        for (int i = 0; cursor.next(); i++) {
+            if (!cursor.member().isInteger()) {
+                return;
+            }
+            values[i] = cursor.member().integer();
+        }
+        record = IntegerMembers.overwrite(store, record, hash, values);
     }
 }

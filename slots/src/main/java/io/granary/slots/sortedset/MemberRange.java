@@ -6,7 +6,10 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.SlotCall;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.DoubleParser;
+import io.granary.slots.packed.PackedElement;
 
 /** A range of members in a sorted set, from two arguments of a command. */
 sealed interface MemberRange {
@@ -75,15 +78,21 @@ sealed interface MemberRange {
 
     // -- by member
 
-    /** A range of members between two others. All members of the set must have the same score. */
-    record ByMember(Request request, int minArg, int maxArg) implements MemberRange {
+    /**
+     * A range of members between two others. It is well defined only if the order of the scores is also that of the members. Otherwise a
+     * small set answers as a listpack of Redis does. The answer of a skiplist is random there.
+     *
+     * @param walkedMax the most members of such a small set
+     */
+    record ByMember(Request request, int minArg, int maxArg, boolean descending, long walkedMax) implements MemberRange {
 
         private static final CommandException REFUSAL = Errors.err("min or max not valid string range item");
 
-        static ByMember of(Request request, int minArg, int maxArg) {
+        static ByMember of(SlotCall call, int minArg, int maxArg, boolean descending) {
+            Request request = call.request();
             check(request, minArg);
             check(request, maxArg);
-            return new ByMember(request, minArg, maxArg);
+            return new ByMember(request, minArg, maxArg, descending, call.settings().limits().sortedSetEntries());
         }
 
         private static void check(Request request, int arg) {
@@ -96,8 +105,43 @@ sealed interface MemberRange {
 
         @Override
         public Ranks in(SortedSetValue set) {
+            if (!set.hasOneScore() && set.size() <= walkedMax) {
+                return walk(set);
+            }
             long from = countBelow(set, minArg, '(');
             return new Ranks(from, Math.max(from, countBelow(set, maxArg, '[')));
+        }
+
+        /** The members from the first one that has reached the near bound, until one has passed the far bound. */
+        private Ranks walk(SortedSetValue set) {
+            long size = set.size();
+            long skipped = 0;
+            long count = 0;
+            boolean reached = false;
+            boolean passed = false;
+            for (SortedSetCursor cursor = set.cursor(descending ? size - 1 : 0, size, descending); cursor.next(); ) {
+                boolean fromMin = !isBelow(cursor.member(), minArg, '(');
+                boolean upToMax = isBelow(cursor.member(), maxArg, '[');
+                reached = descending ? upToMax : fromMin;
+                passed |= !(descending ? fromMin : upToMax);
+                if (count == 0 && !reached) {
+                    skipped++;
+                } else if (!passed) {
+                    count++;
+                }
+            }
+            // Redis finds nothing if the last member has not reached the near bound.
+            long from = descending ? size - skipped - count : skipped;
+            return new Ranks(from, reached ? from + count : from);
+        }
+
+        private boolean isBelow(PackedElement member, int arg, char orEqual) {
+            return switch (request.at(arg, 0)) {
+                case '-' -> false;
+                case '+' -> true;
+                default -> Layouts.compare(member.bytes(), member.offset(), member.length(),
+                        request.bytes(), request.offset(arg) + 1L, request.length(arg) - 1) < (request.at(arg, 0) == orEqual ? 1 : 0);
+            };
         }
 
         /** The number of members below a bound. Members that are equal to the bound count if the argument begins with {@code orEqual}. */

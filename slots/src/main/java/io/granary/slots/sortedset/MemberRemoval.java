@@ -36,9 +36,14 @@ final class MemberRemoval {
         if (removed > 0) {
             call.changedMany(removed);
             call.alsoChanged(call.store(), keyArg, event);
-            if (call.recording()) {
-                call.rewrite(4).arg("ZREMRANGEBYRANK").arg(call.request(), keyArg).arg(first).arg(first + removed - 1);
-            }
+            repeat(call, keyArg, first, removed);
+        }
+    }
+
+    /** Replicates a removal by its ranks, in place of the call. */
+    static void repeat(SlotCall call, int keyArg, long first, long count) {
+        if (call.recording()) {
+            call.rewrite(4).arg("ZREMRANGEBYRANK").arg(call.request(), keyArg).arg(first).arg(first + count - 1);
         }
     }
 

@@ -113,19 +113,8 @@ final class PackedOrder {
         return low;
     }
 
-    private int compare(int rank, MemorySegment member, long offset, int length) {
+    /** Compares the member with this rank to some bytes. */
+    int compare(int rank, MemorySegment member, long offset, int length) {
         return compare(element, memory, listpack + places[rank], member, offset, length);
-    }
-
-    /**
-     * The number of members before the first one that is not below some bytes, or with {@code orEqual}, before the first one
-     * that is above them. This method ignores the scores. It requires that they are equal, as Redis does.
-     */
-    int countBelow(MemorySegment member, long offset, int length, boolean orEqual) {
-        int rank = 0;
-        while (rank < places.length && compare(rank, member, offset, length) < (orEqual ? 1 : 0)) {
-            rank++;
-        }
-        return rank;
     }
 }

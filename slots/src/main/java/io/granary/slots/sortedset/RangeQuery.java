@@ -93,7 +93,7 @@ final class RangeQuery {
         range = switch (by) {
             case RANK -> MemberRange.ByRank.of(request, source + 1, source + 2);
             case SCORE -> MemberRange.ByScore.of(request, min, max);
-            case MEMBER -> MemberRange.ByMember.of(request, min, max);
+            case MEMBER -> MemberRange.ByMember.of(call, min, max, descending);
         };
     }
 
@@ -104,6 +104,11 @@ final class RangeQuery {
     /** Whether the reply for a missing key differs from that for an empty range: the option XX of Valkey 9.2. */
     boolean tellsMissing() {
         return tellsMissing;
+    }
+
+    /** Whether a replica may select other members, because it has another encoding or version. */
+    boolean isAmbiguous(SortedSetValue set) {
+        return by != By.RANK && offset < 0 || by == By.MEMBER && !set.hasOneScore();
     }
 
     /** Finds the members in a set. Returns a cursor in front of the first one. */

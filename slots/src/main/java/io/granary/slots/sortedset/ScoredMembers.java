@@ -1,8 +1,10 @@
 package io.granary.slots.sortedset;
 
+import io.granary.slots.command.PackedScan;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.packed.PackedScore;
@@ -245,13 +247,43 @@ public abstract class ScoredMembers implements ExpiringMembers {
         return PackedScore.read(memory, Listpack.next(memory, start() + order().place((int) rank, 0)));
     }
 
+    /** Whether all members have the same score, so that they are in the order of their bytes. The set must not be empty. */
+    final boolean hasOneScore() {
+        if (isLarge()) {
+            return members().hasOneScore();
+        }
+        return PackedScore.read(memory, Listpack.next(memory, Listpack.first(start())))
+                == PackedScore.read(memory, Listpack.previous(memory, Listpack.end(memory, start())));
+    }
+
     /**
-     * The number of members below some bytes. Equal members count if {@code orEqual} is true. All members of the set must have
-     * the same score.
+     * The number of members below some bytes, if the members are in the order of their bytes. Equal members count if {@code orEqual} is
+     * true. The search halves the ranks, so its result does not depend on the form of the set even if the members have another order.
      */
     final long countBelow(MemorySegment member, long offset, int length, boolean orEqual) {
-        return visibleBefore(isLarge()
-                ? members().countBelow(member, offset, length, orEqual) : order().countBelow(member, offset, length, orEqual));
+        if (isLarge() && hasOneScore()) {
+            return visibleBefore(members().countBelow(member, offset, length, orEqual));
+        }
+        PackedOrder packed = isLarge() ? null : order();
+        long low = 0;
+        long high = packed == null ? members().size() : Listpack.count(memory, start()) / PackedOrder.STEP;
+        while (low < high) {
+            long middle = low + high >>> 1;
+            int difference = packed == null
+                    ? compareInTree(middle, member, offset, length) : packed.compare((int) middle, member, offset, length);
+            if (difference < 0 || orEqual && difference == 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return visibleBefore(low);
+    }
+
+    private int compareInTree(long rank, MemorySegment member, long offset, int length) {
+        ScoreTree members = members();
+        members.at(rank);
+        return Layouts.compare(memory, members.entry().memberOffset(), members.entry().memberLength(), member, offset, length);
     }
 
     /** Iterates over all members from the lowest score on. No other method of the set may be called meanwhile. */
@@ -281,9 +313,17 @@ public abstract class ScoredMembers implements ExpiringMembers {
         void visit(PackedElement member, double score);
     }
 
-    /** Visits at least {@code count} members of a large set from a cursor on. Returns the next cursor, or 0 at the end. */
+    /** Visits at least {@code count} members of a skiplist from a cursor on. Returns the next cursor, or 0 at the end. */
     final long scan(long from, long count, Visitor visitor) {
         PackedElement member = new PackedElement();
+        if (!isLarge()) {
+            return PackedScan.scan(store, record, PackedOrder.STEP, from, count, element -> {
+                long itsScore = Listpack.next(memory, element);
+                if (isVisible(PackedScore.expiryMs(memory, itsScore))) {
+                    visitor.visit(member.read(memory, element), PackedScore.read(memory, itsScore));
+                }
+            });
+        }
         return members().scan(from, count, entry -> {
             if (isVisible(entry.expiryMs())) {
                 visitor.visit(member.read(entry.memory(), entry.memberOffset(), entry.memberLength()), entry.score());

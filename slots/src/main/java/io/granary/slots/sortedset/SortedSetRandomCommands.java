@@ -116,14 +116,13 @@ public final class SortedSetRandomCommands {
             scan.end(0);
             return;
         }
-        boolean skiplist = set.encoding() == Encoding.SKIPLIST;
-        if (skiplist && set.isLarge()) {
+        if (set.encoding() == Encoding.SKIPLIST) {
             scan.end(set.scan(scan.cursor(), scan.count(), (member, score) -> reply(call, scan, member, score, true)));
             return;
         }
         SortedSetCursor cursor = set.cursor();
         while (cursor.next()) {
-            reply(call, scan, cursor.member(), cursor.score(), skiplist);
+            reply(call, scan, cursor.member(), cursor.score(), false);
         }
         scan.end(0);
     }

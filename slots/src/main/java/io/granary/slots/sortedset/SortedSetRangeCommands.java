@@ -84,7 +84,7 @@ public final class SortedSetRangeCommands {
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("ZLEXCOUNT", "key min:string max:string",
-                (SlotCall call) -> count(call, MemberRange.ByMember.of(call.request(), 2, 3)))
+                (SlotCall call) -> count(call, MemberRange.ByMember.of(call, 2, 3, false)))
                 .doc("2.8.9", "O(log(N)) with N being the number of elements in the sorted set.",
                         "Returns how many members of a sorted set are between two others.")
                 .flags(READONLY, FAST)
@@ -100,7 +100,7 @@ public final class SortedSetRangeCommands {
                 .flags(WRITE)
                 .keys(RW, DELETE),
         Command.of("ZREMRANGEBYLEX", "key min:string max:string",
-                (SlotCall call) -> remove(call, MemberRange.ByMember.of(call.request(), 2, 3), "zremrangebylex"))
+                (SlotCall call) -> remove(call, MemberRange.ByMember.of(call, 2, 3, false), "zremrangebylex"))
                 .doc("2.8.9", REMOVAL_COMPLEXITY, "Removes members between two others, and the key with the last one.")
                 .flags(WRITE)
                 .keys(RW, DELETE));
@@ -124,6 +124,9 @@ public final class SortedSetRangeCommands {
         try (SortedSetResult result = new SortedSetResult(call)) {
             if (source != null) {
                 result.addAll(query.select(source));
+                if (query.isAmbiguous(source)) {
+                    result.repeatMembers();
+                }
             }
             result.store("zrangestore");
         }
@@ -138,7 +141,12 @@ public final class SortedSetRangeCommands {
         SortedSetValue set = SortedSetValue.toWrite(call, 1);
         Ranks ranks = set == null ? new Ranks(0, 0) : range.in(set);
         if (set != null && ranks.count() > 0) {
+            // Other versions and servers find other members if the scores differ.
+            boolean ambiguous = range instanceof MemberRange.ByMember && !set.hasOneScore();
             MemberRemoval.remove(call, 1, set, ranks.from(), ranks.count(), event);
+            if (ambiguous) {
+                MemberRemoval.repeat(call, 1, ranks.from(), ranks.count());
+            }
         }
         call.reply().integer(ranks.count());
     }

@@ -67,14 +67,14 @@ public final class SortedSetResult implements AutoCloseable {
     }
 
     /** Packs a tree again if it fits into a record, so that the stored set is as small as one from ZADD. */
-    private void pack() {
+    private void pack(long bytesMax) {
         try (NativeBytes packed = new NativeBytes()) {
             ListpackBuilder members = new ListpackBuilder(packed);
             for (SortedSetCursor cursor = set.cursor(); cursor.next(); ) {
                 PackedElement member = cursor.member();
                 members.add(member.bytes(), member.offset(), member.length());
                 call.trees().packedScore().add(cursor.score(), cursor.expiryMs(), members);
-                if (packed.length() >= PackedValue.BYTES_MAX) {
+                if (packed.length() >= bytesMax) {
                     return;
                 }
             }
@@ -106,9 +106,7 @@ public final class SortedSetResult implements AutoCloseable {
         new MemberReply(call, withScores).all(set.cursor());
     }
 
-    /**
-     * Replicates the stored members in place of the command. This is for operations that Redis 7.4 does not know.
-     */
+    /** Replicates the stored members in place of the command, which a replica may not know, or may answer with other members. */
     public void repeatMembers() {
         repeatsMembers = call.recording();
     }
@@ -139,19 +137,21 @@ public final class SortedSetResult implements AutoCloseable {
 
     /** As {@link #store(String)}, for the key in another argument. */
     public void store(int keyArg, String event) {
-        if (set.isLarge() && packedBytes <= PackedValue.BYTES_MAX) {
-            pack();
+        long size = set.size();
+        CollectionLimits limits = call.settings().limits();
+        boolean listpack = size > 0 && size <= limits.sortedSetEntries() && longest <= limits.sortedSetValueBytes();
+        // zeros lose their sign only while the set is packed
+        long bytesMax = listpack && signedZero ? Integer.MAX_VALUE : PackedValue.BYTES_MAX;
+        if (set.isLarge() && packedBytes <= bytesMax) {
+            pack(bytesMax);
         }
         long previous = call.lookupWrite(keyArg);
-        long size = set.size();
         if (repeatsMembers && (size > 0 || previous != SlotStore.NONE)) {
             repeatMembers(keyArg);
         }
-        if (size > 0) {
-            CollectionLimits limits = call.settings().limits();
-            if (size <= limits.sortedSetEntries() && longest <= limits.sortedSetValueBytes()) {
-                set.callListpack(signedZero);
-            }
+        if (listpack) {
+            set.callListpack(signedZero);
+            set.growIfTooLarge();
         }
         call.storeResult(keyArg, previous, set.record(), size, event);
         if (repeatsMembers && size > 0) {

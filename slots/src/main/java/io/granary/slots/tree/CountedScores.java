@@ -50,6 +50,15 @@ abstract class CountedScores extends BlockTree {
         setLong(memory, entry + HIGHEST, Double.doubleToRawLongBits(highest));
     }
 
+    /** Whether all entries have the same score. The tree must not be empty. */
+    public final boolean hasOneScore() {
+        long root = head.root();
+        return head.height() == 0
+                ? ScoreEntry.score(memory, root + LEAF_HEADER_BYTES)
+                        == ScoreEntry.score(memory, root + used(memory, root) - ScoreEntry.BYTES)
+                : lowest(entry(root, 0)) == highest(entry(root, Node.children(memory, root) - 1));
+    }
+
     // -- counting
 
     private void beginCount() {
