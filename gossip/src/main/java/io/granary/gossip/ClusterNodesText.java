@@ -11,24 +11,25 @@ public final class ClusterNodesText {
     /**
      * All lines, each with its line end.
      *
+     * @param ipv6 whether the asking client uses IPv6
      * @param tls whether the asking client's connection is encrypted: then the TLS ports are shown
      * @param hostnames whether announced host names are shown behind the addresses
      */
-    public static String render(ClusterView view, boolean tls, boolean hostnames) {
+    public static String render(ClusterView view, boolean ipv6, boolean tls, boolean hostnames) {
         StringBuilder text = new StringBuilder();
         StringBuilder[] slots = slots(view);
         for (int i = 0; i < view.nodes().size(); i++) {
-            line(text, view, view.nodes().get(i), slots[i], tls, hostnames);
+            line(text, view, view.nodes().get(i), slots[i], ipv6, tls, hostnames);
             text.append('\n');
         }
         return text.toString();
     }
 
     /** The line of one node without its line end, as CLUSTER REPLICAS lists it. */
-    public static String line(ClusterView view, NodeView node, boolean tls, boolean hostnames) {
+    public static String line(ClusterView view, NodeView node, boolean ipv6, boolean tls, boolean hostnames) {
         StringBuilder text = new StringBuilder();
         SlotSet slots = view.ownedBy(node);
-        line(text, view, node, new StringBuilder(slots.isEmpty() ? "" : " " + slots), tls, hostnames);
+        line(text, view, node, new StringBuilder(slots.isEmpty() ? "" : " " + slots), ipv6, tls, hostnames);
         return text.toString();
     }
 
@@ -49,8 +50,8 @@ public final class ClusterNodesText {
     }
 
     private static void line(
-            StringBuilder text, ClusterView view, NodeView node, StringBuilder slots, boolean tls, boolean hostnames) {
-        text.append(node.id()).append(' ').append(node.ip()).append(':');
+            StringBuilder text, ClusterView view, NodeView node, StringBuilder slots, boolean ipv6, boolean tls, boolean hostnames) {
+        text.append(node.id()).append(' ').append(node.toldIp(ipv6)).append(':');
         text.append(node.toldPort(tls)).append('@').append(node.busPort());
         if (hostnames && !node.hostname().isEmpty()) {
             text.append(',').append(node.hostname());

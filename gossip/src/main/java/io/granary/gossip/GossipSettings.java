@@ -27,7 +27,7 @@ public record GossipSettings(
         String humanName,
         String zone,
         ReplicaSettings replicas,
-        ClientPorts clientPorts,
+        ClientAddress clientAddress,
         boolean promised) {
 
     /** Elections may last for this time even if the node timeout is short, as in Redis. */
@@ -38,7 +38,7 @@ public record GossipSettings(
             long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster, boolean tlsReplication,
             String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
         this(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp, hostname, humanName, zone,
-                replicas, ClientPorts.NONE, false);
+                replicas, ClientAddress.NONE, false);
     }
 
     /** Redis's defaults for a node on a port. */
@@ -65,7 +65,7 @@ public record GossipSettings(
                 humanName,
                 zone,
                 replicas,
-                clientPorts,
+                clientAddress,
                 promised);
     }
 
@@ -83,7 +83,7 @@ public record GossipSettings(
                 humanName,
                 newZone,
                 replicas,
-                clientPorts,
+                clientAddress,
                 promised);
     }
 
@@ -101,7 +101,7 @@ public record GossipSettings(
                 humanName,
                 zone,
                 newReplicas,
-                clientPorts,
+                clientAddress,
                 promised);
     }
 }

@@ -35,30 +35,41 @@ public record NodeView(
         long configEpoch,
         boolean linked,
         long offset,
-        ClientPorts clientPorts,
+        ClientAddress clientAddress,
         int priority) {
 
     /** A node with the default priority. */
     public NodeView(
             NodeId id, String ip, int port, int tlsPort, int busPort, String hostname, String humanName, String zone, String shard,
             Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
-            long offset, ClientPorts clientPorts) {
+            long offset, ClientAddress clientAddress) {
         this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
-                linked, offset, clientPorts, ReplicaPriority.DEFAULT);
+                linked, offset, clientAddress, ReplicaPriority.DEFAULT);
     }
 
-    /** A node whose clients use the same ports as other nodes. */
+    /** A node whose clients use the same address as other nodes. */
     public NodeView(
             NodeId id, String ip, int port, int tlsPort, int busPort, String hostname, String humanName, String zone, String shard,
             Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
             long offset) {
         this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
-                linked, offset, ClientPorts.NONE);
+                linked, offset, ClientAddress.NONE);
+    }
+
+    /** The IP address that clients of one version of IP are told. Other nodes connect to {@link #ip}. */
+    public String toldIp(boolean ipv6) {
+        String announced = ipv6 ? clientAddress.ipv6() : clientAddress.ipv4();
+        return announced.isEmpty() ? ip : announced;
+    }
+
+    /** The IP address for clients that use the same version of IP as the nodes. */
+    public String toldIp() {
+        return toldIp(ip.contains(":"));
     }
 
     /** The port that clients are told; 0 if the node has none of this kind. Other nodes connect to {@link #port} or {@link #tlsPort}. */
     public int toldPort(boolean tls) {
-        int announced = clientPorts.of(tls);
+        int announced = tls ? clientAddress.tlsPort() : clientAddress.port();
         return announced != 0 ? announced : tls ? tlsPort : port;
     }
 

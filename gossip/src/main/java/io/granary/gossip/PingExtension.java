@@ -16,7 +16,10 @@ public sealed interface PingExtension {
     /** The {@link ReplicaPriority} of the sender, unless it is the default. Only Granary nodes exchange this. */
     record Priority(int value) implements PingExtension {}
 
-    /** One of the {@link ClientPorts} of the sender. */
+    /** An IP address of the sender's {@link ClientAddress}. */
+    record ClientIp(boolean ipv6, String ip) implements PingExtension {}
+
+    /** A port of the sender's {@link ClientAddress}. */
     record ClientPort(boolean tls, int port) implements PingExtension {}
 
     /** A node that was forgotten. Gossip must not add it again for {@code ttlS} seconds. */

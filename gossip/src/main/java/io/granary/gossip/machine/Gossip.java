@@ -427,7 +427,7 @@ public final class Gossip {
         me.humanName = settings.humanName();
         me.zone = settings.zone();
         me.priority = settings.replicas().priority();
-        me.clientPorts = settings.clientPorts();
+        me.clientAddress = settings.clientAddress();
         if (!settings.announceIp().isEmpty() || announced) {
             me.ip = settings.announceIp();
         }

@@ -2,7 +2,7 @@ package io.granary.gossip.machine;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.ClientPorts;
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
@@ -387,7 +387,7 @@ final class Reception {
         String humanName = "";
         String zone = "";
         int priority = ReplicaPriority.DEFAULT;
-        ClientPorts clientPorts = ClientPorts.NONE;
+        ClientAddress clientAddress = ClientAddress.NONE;
         String shard = sender.shard();
         String eventInterest = "";
         String sharedVersion = "";
@@ -397,7 +397,8 @@ final class Reception {
                 case PingExtension.HumanName named -> humanName = named.name();
                 case PingExtension.Zone told -> zone = told.name();
                 case PingExtension.Priority told -> priority = told.value();
-                case PingExtension.ClientPort told -> clientPorts = clientPorts.with(told.tls(), told.port());
+                case PingExtension.ClientPort told -> clientAddress = clientAddress.with(told);
+                case PingExtension.ClientIp told -> clientAddress = clientAddress.with(told);
                 case PingExtension.ShardId told -> {
                     shard = told.id();
                     sender.shardEpoch = heartbeat.header().isPrimary() ? heartbeat.header().configEpoch() : 0;
@@ -421,12 +422,12 @@ final class Reception {
             state.data.becomeNewcomer();
         }
         if (!hostname.equals(sender.hostname) || !humanName.equals(sender.humanName) || !zone.equals(sender.zone)
-                || priority != sender.priority || !clientPorts.isSame(sender.clientPorts) || sender.shard(shard)) {
+                || priority != sender.priority || !clientAddress.isSame(sender.clientAddress) || sender.shard(shard)) {
             sender.hostname = hostname;
             sender.humanName = humanName;
             sender.zone = zone;
             sender.priority = priority;
-            sender.clientPorts = clientPorts;
+            sender.clientAddress = clientAddress;
             sender.shard(shard);
             state.learned(false);
         }

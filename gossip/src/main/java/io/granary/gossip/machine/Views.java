@@ -135,7 +135,7 @@ final class Views {
                 configEpoch,
                 linked,
                 node.offset,
-                node.clientPorts,
+                node.clientAddress,
                 node.priority);
     }
 
@@ -149,7 +149,7 @@ final class Views {
                 && view.port() == node.port
                 && view.tlsPort() == node.tlsPort
                 && view.busPort() == node.busPort
-                && view.clientPorts().isSame(node.clientPorts)
+                && view.clientAddress().isSame(node.clientAddress)
                 && view.flags().equals(node.flags)
                 && view.ip().equals(node.ip)
                 && view.shard().equals(node.shard())

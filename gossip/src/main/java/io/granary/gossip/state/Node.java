@@ -1,7 +1,7 @@
 package io.granary.gossip.state;
 
 import io.granary.gossip.BusHeader;
-import io.granary.gossip.ClientPorts;
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
@@ -31,7 +31,7 @@ public final class Node {
     public int port;
     public int tlsPort;
     public int busPort;
-    public ClientPorts clientPorts = ClientPorts.NONE;
+    public ClientAddress clientAddress = ClientAddress.NONE;
     public String hostname = "";
     public String humanName = "";
 

@@ -1,6 +1,6 @@
 package io.granary.gossip.state;
 
-import io.granary.gossip.ClientPorts;
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.SlotGrant;
@@ -93,12 +93,18 @@ final class PingExtensions {
         if (!state.myself.zone.isEmpty()) {
             extensions.add(new PingExtension.Zone(state.myself.zone));
         }
-        ClientPorts ports = state.myself.clientPorts;
-        if (ports.port() != 0) {
-            extensions.add(new PingExtension.ClientPort(false, ports.port()));
+        ClientAddress address = state.myself.clientAddress;
+        if (!address.ipv4().isEmpty()) {
+            extensions.add(new PingExtension.ClientIp(false, address.ipv4()));
         }
-        if (ports.tlsPort() != 0) {
-            extensions.add(new PingExtension.ClientPort(true, ports.tlsPort()));
+        if (!address.ipv6().isEmpty()) {
+            extensions.add(new PingExtension.ClientIp(true, address.ipv6()));
+        }
+        if (address.port() != 0) {
+            extensions.add(new PingExtension.ClientPort(false, address.port()));
+        }
+        if (address.tlsPort() != 0) {
+            extensions.add(new PingExtension.ClientPort(true, address.tlsPort()));
         }
     }
 }

@@ -244,6 +244,11 @@ public final class BusDecoder {
                 atLeast(Integer.BYTES, from, to);
                 return in.getInt(from) < 0 ? null : new PingExtension.Priority(in.getInt(from));
             }
+            case BusLayout.CLIENT_IPV4, BusLayout.CLIENT_IPV6 -> {
+                boolean ipv6 = type == BusLayout.CLIENT_IPV6;
+                String ip = ipv6 || to - from <= BusLayout.CLIENT_IPV4_BYTES ? text(in, from, to) : "";
+                return !ip.isEmpty() && Names.isAddress(ip) ? new PingExtension.ClientIp(ipv6, ip) : null;
+            }
             case BusLayout.CLIENT_PORT, BusLayout.CLIENT_TLS_PORT -> {
                 atLeast(Short.BYTES, from, to);
                 return new PingExtension.ClientPort(type == BusLayout.CLIENT_TLS_PORT, unsigned(in, from));

@@ -76,6 +76,7 @@ public final class BusEncoder {
             case PingExtension.HumanName humanName -> humanName.name().length() + 1;
             case PingExtension.Zone zone -> zone.name().length() + 1;
             case PingExtension.Priority _ -> Integer.BYTES;
+            case PingExtension.ClientIp told -> told.ip().length() + 1;
             case PingExtension.ClientPort _ -> Short.BYTES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
@@ -161,6 +162,7 @@ public final class BusEncoder {
                 case PingExtension.HumanName humanName -> putText(out, humanName.name());
                 case PingExtension.Zone zone -> putText(out, zone.name());
                 case PingExtension.Priority told -> out.putInt(told.value());
+                case PingExtension.ClientIp told -> putText(out, told.ip());
                 case PingExtension.ClientPort told -> out.putShort((short) told.port());
                 case PingExtension.ForgottenNode forgotten -> {
                     putText(out, forgotten.id().hex());
@@ -213,6 +215,7 @@ public final class BusEncoder {
             case PingExtension.HumanName _ -> BusLayout.HUMAN_NAME;
             case PingExtension.Zone _ -> BusLayout.ZONE;
             case PingExtension.Priority _ -> BusLayout.PRIORITY;
+            case PingExtension.ClientIp told -> told.ipv6() ? BusLayout.CLIENT_IPV6 : BusLayout.CLIENT_IPV4;
             case PingExtension.ClientPort told -> told.tls() ? BusLayout.CLIENT_TLS_PORT : BusLayout.CLIENT_PORT;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;

@@ -96,6 +96,12 @@ final class BusLayout {
     static final int FORGOTTEN_NODE = 2;
     static final int SHARD_ID = 3;
 
+    /** Valkey sends these from version 8.0 on. Redis 8 has the first number for a secret of 40 bytes, which is no address. */
+    static final int CLIENT_IPV4 = 4;
+
+    static final int CLIENT_IPV6 = 5;
+    static final int CLIENT_IPV4_BYTES = 16;
+
     /** Valkey sends these from version 9.0 on. Each contains a port in two bytes. */
     static final int CLIENT_PORT = 6;
 

@@ -135,6 +135,14 @@ final class BusCodecTest {
     }
 
     @Test
+    void theAddressesForClientsArrive() {
+        BusMessage.Heartbeat usual = heartbeat();
+        BusMessage sent = new BusMessage.Heartbeat(usual.type(), usual.header(), List.of(),
+                List.of(new PingExtension.ClientIp(false, "203.100.113.200"), new PingExtension.ClientIp(true, "2001:db8::1")));
+        assertEquals(sent, message(BusEncoder.encode(sent)));
+    }
+
+    @Test
     void anUnknownTypeIsIgnored() {
         byte[] frame = BusEncoder.encode(new BusMessage.MfStart(header()));
         ByteBuffer.wrap(frame).putShort(12, (short) 11);

@@ -13,6 +13,7 @@ import io.granary.gossip.LinkView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.routing.Addressing;
 import io.granary.node.routing.PreferredEndpoint;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -115,7 +116,7 @@ public final class ClusterReports {
 
     private void nodes(SlotCall call) {
         boolean hostnames = services.endpoints().showsHostnames(services.caller(call));
-        String text = ClusterNodesText.render(services.view(), services.secured(call), hostnames);
+        String text = ClusterNodesText.render(services.view(), addressing(call).ipv6(), services.secured(call), hostnames);
         call.reply().verbatim("txt", text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
@@ -133,14 +134,13 @@ public final class ClusterReports {
         call.reply().array(replicas.size());
         boolean hostnames = services.endpoints().showsHostnames(services.caller(call));
         for (NodeView replica : replicas) {
-            call.reply().bulk(ClusterNodesText.line(view, replica, services.secured(call), hostnames));
+            call.reply().bulk(ClusterNodesText.line(view, replica, addressing(call).ipv6(), services.secured(call), hostnames));
         }
     }
 
     private void slots(SlotCall call) {
         ClusterView view = services.view();
-        PreferredEndpoint preferred = preferred(call);
-        boolean secured = services.secured(call);
+        Addressing told = addressing(call);
         ReplyWriter reply = call.reply();
         Map<NodeId, List<NodeView>> replicas = availableReplicas(view);
         List<OwnedRange> ranges = view.ranges();
@@ -150,8 +150,8 @@ public final class ClusterReports {
             reply.array(3 + others.size());
             reply.integer(range.first());
             reply.integer(range.last());
-            endpoint(reply, range.owner(), preferred, secured);
-            others.forEach(replica -> endpoint(reply, replica, preferred, secured));
+            endpoint(reply, range.owner(), told);
+            others.forEach(replica -> endpoint(reply, replica, told));
         }
     }
 
@@ -170,8 +170,8 @@ public final class ClusterReports {
         return replicas;
     }
 
-    private PreferredEndpoint preferred(SlotCall call) {
-        return services.endpoints().of(services.caller(call));
+    private Addressing addressing(SlotCall call) {
+        return services.endpoints().of(services.caller(call), services.secured(call));
     }
 
     private long offset(NodeView node) {
@@ -179,21 +179,21 @@ public final class ClusterReports {
     }
 
     /** A node in CLUSTER SLOTS: the preferred endpoint, the port, the ID, and the other known addresses. */
-    private static void endpoint(ReplyWriter reply, NodeView node, PreferredEndpoint preferred, boolean secured) {
+    private static void endpoint(ReplyWriter reply, NodeView node, Addressing told) {
         reply.array(4);
-        if (preferred == PreferredEndpoint.UNKNOWN_ENDPOINT) {
+        if (told.preferred() == PreferredEndpoint.UNKNOWN_ENDPOINT) {
             reply.nullBulk();
         } else {
-            reply.bulk(preferred.host(node));
+            reply.bulk(told.host(node));
         }
-        reply.integer(PreferredEndpoint.port(node, secured));
+        reply.integer(told.port(node));
         reply.bulk(node.id().hex());
-        boolean ip = preferred != PreferredEndpoint.IP;
-        boolean hostname = preferred != PreferredEndpoint.HOSTNAME && !node.hostname().isEmpty();
+        boolean ip = told.preferred() != PreferredEndpoint.IP;
+        boolean hostname = told.preferred() != PreferredEndpoint.HOSTNAME && !node.hostname().isEmpty();
         boolean zone = !node.zone().isEmpty();
         reply.map((ip ? 1 : 0) + (hostname ? 1 : 0) + (zone ? 1 : 0));
         if (ip) {
-            field(reply, "ip", node.ip());
+            field(reply, "ip", told.ip(node));
         }
         if (hostname) {
             field(reply, "hostname", node.hostname());
@@ -207,7 +207,7 @@ public final class ClusterReports {
         ClusterView view = services.view();
         ReplyWriter reply = call.reply();
         List<Shard> shards = Shard.of(view);
-        PreferredEndpoint preferred = preferred(call);
+        Addressing told = addressing(call);
         reply.array(shards.size());
         for (Shard shard : shards) {
             reply.map(2);
@@ -219,12 +219,12 @@ public final class ClusterReports {
             }
             reply.bulk("nodes");
             reply.array(shard.nodes().size());
-            shard.nodes().forEach(node -> detail(reply, node, preferred));
+            shard.nodes().forEach(node -> detail(reply, node, told));
         }
     }
 
     /** A node in CLUSTER SHARDS. */
-    private void detail(ReplyWriter reply, NodeView node, PreferredEndpoint preferred) {
+    private void detail(ReplyWriter reply, NodeView node, Addressing told) {
         long offset = offset(node);
         reply.map(6 + (node.port() != 0 ? 1 : 0) + (node.tlsPort() != 0 ? 1 : 0) + (node.hostname().isEmpty() ? 0 : 1)
                 + (node.zone().isEmpty() ? 0 : 1));
@@ -235,8 +235,8 @@ public final class ClusterReports {
         if (node.tlsPort() != 0) {
             field(reply, "tls-port", node.toldPort(true));
         }
-        field(reply, "ip", node.ip());
-        field(reply, "endpoint", preferred.host(node));
+        field(reply, "ip", told.ip(node));
+        field(reply, "endpoint", told.host(node));
         if (!node.hostname().isEmpty()) {
             field(reply, "hostname", node.hostname());
         }

@@ -173,7 +173,7 @@ final class ClusterScanCommand {
     }
 
     private CommandException redirect(SlotCall call, Route route) {
-        return new CommandException(route.error(services.endpoints().of(services.caller(call)), services.secured(call)));
+        return new CommandException(route.error(services.endpoints().of(services.caller(call), services.secured(call))));
     }
 
     private String beginOf(int slot) {

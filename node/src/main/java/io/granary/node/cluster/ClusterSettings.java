@@ -1,6 +1,6 @@
 package io.granary.node.cluster;
 
-import io.granary.gossip.ClientPorts;
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.node.config.BindAddresses;
@@ -29,7 +29,7 @@ final class ClusterSettings {
             "tls-replication");
     private static final List<String> TEXTS = List.of(
             "cluster-announce-ip", "cluster-announce-hostname", "cluster-announce-human-nodename", "availability-zone",
-            "cluster-preferred-zone");
+            "cluster-preferred-zone", "cluster-announce-client-ipv4", "cluster-announce-client-ipv6");
 
     /** Redis looks for silent nodes ten times a second. So a shorter timeout has no other effect there. */
     private static final long NODE_TIMEOUT_LEAST_MS = 100;
@@ -58,7 +58,8 @@ final class ClusterSettings {
                 text("cluster-announce-human-nodename"),
                 text("availability-zone"),
                 replicas(),
-                new ClientPorts((int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),
+                new ClientAddress(text("cluster-announce-client-ipv4"), text("cluster-announce-client-ipv6"),
+                        (int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),
                 configuration.promise() != Promise.OFF);
     }
 

@@ -75,7 +75,7 @@ final class FlushSlotCommand {
         NodeView owner = view.owner(slot);
         if (owner != null && !view.isMine(slot) && view.importingFrom(slot) == null) {
             throw new CommandException(new Route.Moved(slot, owner).error(
-                    services.endpoints().of(services.caller(call)), services.secured(call)));
+                    services.endpoints().of(services.caller(call), services.secured(call))));
         }
     }
 

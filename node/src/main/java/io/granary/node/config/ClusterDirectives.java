@@ -4,7 +4,6 @@ import static io.granary.node.config.Directive.choice;
 import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.of;
-import static io.granary.node.config.Directive.optionalText;
 import static io.granary.node.config.Directive.port;
 import static io.granary.node.config.Directive.size;
 
@@ -96,6 +95,12 @@ final class ClusterDirectives {
             port("cluster-announce-port", 0, "The client port that the node reports; 0 for its own port.").effective().ofNode(),
             port("cluster-announce-tls-port", 0, "The TLS port that the node reports; 0 for its own port.").effective().ofNode(),
             port("cluster-announce-bus-port", 0, "The bus port that the node reports; 0 for its own port.").effective().ofNode(),
+            of("cluster-announce-client-ipv4", FreeText.optional(TextRule.IPV4), "",
+                    "The address that clients with IPv4 are told, while other nodes use `cluster-announce-ip` (Valkey).")
+                    .effective().ofNode(),
+            of("cluster-announce-client-ipv6", FreeText.optional(TextRule.IPV6), "",
+                    "The address that clients with IPv6 are told, while other nodes use `cluster-announce-ip` (Valkey).")
+                    .effective().ofNode(),
             port("cluster-announce-client-port", 0,
                     "The port that clients are told, while other nodes use `cluster-announce-port`; 0 for the same port (Valkey).")
                     .effective().ofNode(),
@@ -118,9 +123,7 @@ final class ClusterDirectives {
                     "unknown-endpoint").effective(),
             of("cluster-endpoint-rule", new EndpointRules(), "",
                     "As `cluster-preferred-endpoint-type`, but for clients from a network. The first matching rule applies. "
-                            + "You can use several lines. With `ip`, CLUSTER NODES contains no host names.").effective(),
-            optionalText("cluster-announce-client-ipv4", "The IPv4 address that clients get instead (Valkey).").ofNode(),
-            optionalText("cluster-announce-client-ipv6", "The IPv6 address that clients get instead (Valkey).").ofNode());
+                            + "You can use several lines. With `ip`, CLUSTER NODES contains no host names.").effective());
 
     private ClusterDirectives() { }
 }

@@ -1,6 +1,7 @@
 package io.granary.node.config;
 
 import io.granary.gossip.wire.Names;
+import io.granary.node.system.IpAddress;
 import org.jspecify.annotations.Nullable;
 
 /** What the text of a directive must be. */
@@ -17,6 +18,8 @@ enum TextRule {
     /** Any text. Earlier releases accepted each one, so a file with it must still do. */
     ZONE("a name"),
     ADDRESS("an address"),
+    IPV4("an IPv4 address"),
+    IPV6("an IPv6 address"),
     PEER_NAMES("names in one argument, separated by spaces"),
     /** A text with variables in braces, where two opening braces are a brace itself. */
     TITLE_TEMPLATE("a template");
@@ -49,6 +52,8 @@ enum TextRule {
             case HOSTNAME -> hostnameObjection(text);
             case NODENAME -> Names.isHumanName(text) ? null : "Announced human node name contained invalid character";
             case ADDRESS -> Names.isAddress(text) ? null : "An address of a node has less than 46 characters, and no blanks";
+            case IPV4 -> text.isEmpty() || isIp(text) && !text.contains(":") ? null : "Invalid IPv4 address";
+            case IPV6 -> text.isEmpty() || isIp(text) && text.contains(":") ? null : "Invalid IPv6 address";
             case PEER_NAMES -> peerNamesObjection(text);
             case TITLE_TEMPLATE -> isTitle(text) ? null : "template format is invalid or contains unknown variables";
         };
@@ -57,6 +62,11 @@ enum TextRule {
     /** The value that the directive gets from a text without an objection. */
     String value(String text) {
         return this == ZONE ? Names.zone(text) : text;
+    }
+
+    /** Whether a text is an IP address without a zone, which would mean nothing on another machine. */
+    private static boolean isIp(String text) {
+        return Names.isAddress(text) && !text.contains("%") && IpAddress.parse(text) != null;
     }
 
     private static boolean isPath(String text) {

@@ -438,7 +438,7 @@ final class Admission {
             services.reads().shows(session, write, session.answers().term(), services.reads().endOf(unit.slot()));
         }
         return held || route instanceof Route.Here ? null
-                : new CommandException(route.error(services.endpoints().of(session.profile().host()), session.profile().secured()));
+                : new CommandException(route.error(services.endpoints().of(session.profile().host(), session.profile().secured())));
     }
 
     /** Which node runs a command of a script. The lock of its slot is held. */

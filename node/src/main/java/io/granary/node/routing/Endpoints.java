@@ -4,6 +4,7 @@ import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.EndpointRules;
 import io.granary.node.config.TextSetting;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +34,9 @@ public final class Endpoints {
     }
 
     /** Returns what the client is told. {@code client} is null if the client has no address. */
-    public PreferredEndpoint of(@Nullable InetAddress client) {
+    public Addressing of(@Nullable InetAddress client, boolean tls) {
         PreferredEndpoint ruled = ruled(client);
-        return ruled != null ? ruled : PreferredEndpoint.of(preferred.value());
+        return new Addressing(ruled != null ? ruled : PreferredEndpoint.of(preferred.value()), client instanceof Inet6Address, tls);
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.granary.node.routing;
 
-import io.granary.gossip.NodeView;
-
 /** How clients are told where a node is: {@code cluster-preferred-endpoint-type}. */
 public enum PreferredEndpoint {
     /** By its address. */
@@ -25,20 +23,5 @@ public enum PreferredEndpoint {
             }
         }
         throw new IllegalArgumentException("no endpoint type: " + word);
-    }
-
-    /** What a redirect names; empty for the unknown endpoint. */
-    public String host(NodeView node) {
-        return switch (this) {
-            case IP -> node.ip();
-            case HOSTNAME -> node.hostname().isEmpty() ? "?" : node.hostname();
-            case UNKNOWN_ENDPOINT -> "";
-        };
-    }
-
-    /** The port that a client of this kind of connection is told; the other kind's where the node has only that. */
-    public static int port(NodeView node, boolean tls) {
-        int preferred = node.toldPort(tls);
-        return preferred != 0 ? preferred : node.toldPort(!tls);
     }
 }

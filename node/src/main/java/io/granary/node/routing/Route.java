@@ -8,7 +8,7 @@ public sealed interface Route {
     /** On this node, in the slot. */
     record Here(int slot) implements Route {
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
+        public String error(Addressing client) {
             throw new IllegalStateException("slot " + slot + " is served here");
         }
     }
@@ -16,23 +16,23 @@ public sealed interface Route {
     /** The slot has another owner: MOVED. */
     record Moved(int slot, NodeView owner) implements Route {
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
-            return "MOVED " + slot + " " + address(owner, endpoint, tls);
+        public String error(Addressing client) {
+            return "MOVED " + slot + " " + client.address(owner);
         }
     }
 
     /** The slot is migrating to another node, which runs this request: ASK. */
     record Ask(int slot, NodeView target) implements Route {
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
-            return "ASK " + slot + " " + address(target, endpoint, tls);
+        public String error(Addressing client) {
+            return "ASK " + slot + " " + client.address(target);
         }
     }
 
     /** No node runs the request: its keys belong to several slots. */
     record CrossSlot() implements Route {
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
+        public String error(Addressing client) {
             return "CROSSSLOT Keys in request don't hash to the same slot";
         }
     }
@@ -40,7 +40,7 @@ public sealed interface Route {
     /** No node runs the request at present: its slot is migrating, and its keys are on both nodes. */
     record TryAgain() implements Route {
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
+        public String error(Addressing client) {
             return "TRYAGAIN Multiple keys request during rehashing of slot";
         }
     }
@@ -50,7 +50,7 @@ public sealed interface Route {
         public static final String REASON = "The move of this slot was interrupted. Its keys can change again when they have moved";
 
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
+        public String error(Addressing client) {
             return "TRYAGAIN " + REASON;
         }
     }
@@ -62,19 +62,11 @@ public sealed interface Route {
         public static final Down READ_ONLY = new Down("CLUSTERDOWN The cluster is down and only accepts read commands");
 
         @Override
-        public String error(PreferredEndpoint endpoint, boolean tls) {
+        public String error(Addressing client) {
             return text;
         }
     }
 
-    /**
-     * The error that redirects a client, in the form that clients parse.
-     *
-     * @param tls whether the client uses TLS and therefore needs the TLS port
-     */
-    String error(PreferredEndpoint endpoint, boolean tls);
-
-    private static String address(NodeView node, PreferredEndpoint endpoint, boolean tls) {
-        return endpoint.host(node) + ":" + PreferredEndpoint.port(node, tls);
-    }
+    /** The error that redirects a client, in the form that clients parse. */
+    String error(Addressing client);
 }

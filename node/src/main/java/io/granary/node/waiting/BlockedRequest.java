@@ -210,7 +210,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         if (!(route instanceof Route.Here) && session.standalone()) {
             session.leave();
         } else if (!(route instanceof Route.Here)) {
-            String error = route.error(services.endpoints().of(session.profile().host()), false);
+            String error = route.error(services.endpoints().of(session.profile().host(), session.profile().secured()));
             client.answer(reply -> reply.error(error));
         }
     }

@@ -3,13 +3,16 @@ package io.granary.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.granary.gossip.ClientAddress;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.cluster.MadeUpView;
+import io.granary.node.config.Configuration;
 import io.granary.slots.Slot;
 import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -132,12 +135,26 @@ final class RouterTest {
         NodeView nine = new NodeView(
                 id('9'), "10.0.0.9", 7009, 7109, 17009, "nine.example", "", "", "", Set.of(NodeFlag.PRIMARY), null, 0, 0, 1,
                 true, 0);
-        assertThat(new Route.Moved(5, nine).error(endpoint, tls)).isEqualTo(error);
+        assertThat(new Route.Moved(5, nine).error(new Addressing(endpoint, false, tls))).isEqualTo(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.0.0.1, 192.0.2.9, 2001:db8::9, 192.0.2.9",
+        "::1, 192.0.2.9, 2001:db8::9, 2001:db8::9",
+        "::1, 192.0.2.9, '', 10.0.0.9",
+        "127.0.0.1, '', 2001:db8::9, 10.0.0.9",
+    })
+    void aRedirectNamesTheAddressForTheClientsVersionOfIp(String client, String ipv4, String ipv6, String told) {
+        NodeView nine = new NodeView(id('9'), "10.0.0.9", 7009, 0, 17009, "", "", "", "", Set.of(NodeFlag.PRIMARY), null, 0, 0, 1,
+                true, 0, new ClientAddress(ipv4, ipv6, 0, 0));
+        Addressing addressing = new Endpoints(Configuration.initial()).of(InetAddress.ofLiteral(client), false);
+        assertThat(new Route.Moved(5, nine).error(addressing)).isEqualTo("MOVED 5 " + told + ":7009");
     }
 
     @Test
     void aNodeWithoutAHostnameIsAQuestionMark() {
-        assertThat(new Route.Ask(5, PEER).error(PreferredEndpoint.HOSTNAME, false)).isEqualTo("ASK 5 ?:7002");
+        assertThat(new Route.Ask(5, PEER).error(new Addressing(PreferredEndpoint.HOSTNAME, false, false))).isEqualTo("ASK 5 ?:7002");
     }
 
     private static String routed(NodeView myself, String slot, String cluster, String client, String keys) {
@@ -149,7 +166,7 @@ final class RouterTest {
                 words.contains("reads-when-down"),
                 false);
         Route route = Router.route(view(myself, cluster.equals("ok")), code(slot), terms, counting(keys));
-        return route instanceof Route.Here ? "here" : route.error(PreferredEndpoint.IP, false);
+        return route instanceof Route.Here ? "here" : route.error(new Addressing(PreferredEndpoint.IP, false, false));
     }
 
     private static int code(String slot) {

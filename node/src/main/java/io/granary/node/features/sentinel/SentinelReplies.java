@@ -2,6 +2,7 @@ package io.granary.node.features.sentinel;
 
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
+import io.granary.node.routing.Addressing;
 import io.granary.node.routing.PreferredEndpoint;
 import io.granary.node.system.IpAddress;
 import io.granary.node.system.Version;
@@ -207,9 +208,10 @@ final class SentinelReplies {
     /** A Sentinel must name a host. A node that is alone does not know its address, so it names the one that the client has reached. */
     private String host(Place place) {
         NodeView seen = place.node();
-        if (node.endpoints().of(client.remoteAddress().getAddress()) == PreferredEndpoint.HOSTNAME && !seen.hostname().isEmpty()) {
+        Addressing told = node.endpoints().of(client.remoteAddress().getAddress(), secured);
+        if (told.preferred() == PreferredEndpoint.HOSTNAME && !seen.hostname().isEmpty()) {
             return seen.hostname();
         }
-        return seen.ip().isEmpty() ? IpAddress.text(client.localAddress().getAddress()) : seen.ip();
+        return told.ip(seen).isEmpty() ? IpAddress.text(client.localAddress().getAddress()) : told.ip(seen);
     }
 }

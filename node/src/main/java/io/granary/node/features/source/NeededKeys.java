@@ -248,7 +248,7 @@ final class NeededKeys {
                 return source.error("is only asked by the primary");
             }
             return new CommandException(new Route.Moved(store.slot(), owner).error(
-                    endpoints.of(session.profile().host()), session.profile().secured()));
+                    endpoints.of(session.profile().host(), session.profile().secured())));
         }
     }
 }

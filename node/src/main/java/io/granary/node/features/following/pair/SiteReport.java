@@ -74,7 +74,7 @@ record SiteReport(
         SlotSet slots = leased ? view.ownedBy(view.myself()).filter(slot -> !services.dispatch().get().condition().holds(slot))
                 : SlotSet.EMPTY;
         List<Server> nodes = view.nodes().stream().filter(node -> !node.is(NodeFlag.NOADDR) && !node.is(NodeFlag.HANDSHAKE))
-                .map(node -> Server.of(node.ip(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
+                .map(node -> Server.of(node.toldIp(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
         return String.join("\n",
                 "node:" + view.myself().id().hex(),
                 "pair:" + (site == null ? "" : site.pair().id()),

@@ -297,7 +297,7 @@ final class SiteSwitch {
                 throw new IOException("slots of " + owner.address() + " have moved a moment ago");
             }
             List<Server> servers = Stream.concat(Stream.of(owner), view.replicasOf(owner.id()).stream())
-                    .map(node -> Server.of(node.ip(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
+                    .map(node -> Server.of(node.toldIp(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
             positions.add(new Position(end.id(), end.offset(), new UpstreamShard(end.shard().id(), end.shard().slots(), servers)));
         }
         if (positions.stream().mapToInt(position -> position.shard().slots().size()).sum() != ClusterView.SLOTS) {
