@@ -1,4 +1,4 @@
-# Six nodes that form a cluster by themselves: docker/build-image once, then docker compose up -d.
+# Six nodes that form a cluster by themselves: docker/build-image once, then docker compose up --wait.
 #
 # From this machine:       redis-cli -c -p 7001       (nodes are called localhost:7001 to localhost:7006)
 # From other containers:   redis-cli -c -h node1 -p 7001, on the network granary (nodes are called by their addresses)
@@ -23,7 +23,7 @@ x-health: &health
   interval: 2s
   timeout: 10s
   retries: 15
-  # Six nodes that start at once on a busy machine need a while. A node that answers before is healthy at once.
+  # Six nodes that start at once on a busy machine need a while. A node is healthy as soon as the cluster serves.
   start_period: 5m
 
 x-node: &node

@@ -106,10 +106,11 @@ class ComposeTest {
     @Test
     @Order(1)
     void theClusterFormsByItself() throws Exception {
-        await().atMost(PATIENCE).until(() -> cluster.ports().stream().allMatch(this::saysOk));
+        await().atMost(PATIENCE).until(() ->
+                IntStream.rangeClosed(1, ComposeCluster.NODES).mapToObj(cluster::health).allMatch("healthy"::equals));
+        assertThat(cluster.ports()).allMatch(this::saysOk);
         await().atMost(PATIENCE).untilAsserted(() -> assertThat(nodes(1).lines()).hasSize(ComposeCluster.NODES)
                 .filteredOn(line -> line.contains("slave")).hasSize(3));
-        await().atMost(PATIENCE).until(() -> cluster.health(1).equals("healthy"));
         assertThat(ComposeCluster.imageBytes()).isLessThanOrEqualTo(IMAGE_BYTES_MAX);
         assertThat(cluster.inside(1, "id", "-u")).isEqualTo("1000");
     }
@@ -179,9 +180,10 @@ class ComposeTest {
         try (GenericContainer<?> node = new GenericContainer<>(ComposeCluster.IMAGE)) {
             node.withImagePullPolicy(_ -> false).withTmpFs(Map.of("/tmp", "rw,noexec"))
                     .withCreateContainerCmdModifier(create -> Objects.requireNonNull(create.getHostConfig()).withReadonlyRootfs(true))
-                    .withCommand("--unixsocket", "/data/socket").start();
+                    .withCommand("sh", "-c", "valkey-server --unixsocket /data/socket").start();
             await().atMost(PATIENCE).until(() ->
-                    node.execInContainer("redis-cli", "INFO", "server").getStdout().contains("multiplexing_api:epoll"));
+                    node.execInContainer("valkey-cli", "INFO", "server").getStdout().contains("multiplexing_api:epoll"));
+            await().atMost(PATIENCE).until(() -> node.execInContainer("healthcheck").getExitCode() == 0);
         }
     }
 

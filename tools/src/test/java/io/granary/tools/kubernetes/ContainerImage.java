@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 /** The folder {@code /opt/granary} of the image: the built distribution, and the programs of {@code docker/}. */
 record ContainerImage(Path folder) {
 
-    private static final List<String> PROGRAMS = List.of("entrypoint", "healthcheck", "redis-cli");
+    private static final List<String> PROGRAMS =
+            List.of("entrypoint", "healthcheck", "redis-cli", "redis-server", "valkey-cli", "valkey-server");
 
     /** Lays out the image in a new folder. */
     static ContainerImage in(Path folder, Path repository) throws IOException {

@@ -1,0 +1,129 @@
+package io.granary.tools.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Programs;
+import io.granary.tools.docs.TestDistribution;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The health check and the commands of the image, with the tools of busybox but without Docker. */
+@Tag("system")
+class ImageProgramsTest {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final String HEALTHY = "healthy";
+
+    @TempDir
+    Path folder;
+
+    @BeforeEach
+    void linkTools() throws IOException {
+        Path busybox = Files.copy(Programs.find("busybox"), folder.resolve("busybox"));
+        for (String tool : List.of("awk", "grep", "nc", "sed", "sh", "tr")) {
+            Files.createSymbolicLink(folder.resolve(tool), busybox);
+        }
+    }
+
+    private ProcessBuilder shell(String line) {
+        ProcessBuilder builder = new ProcessBuilder(folder.resolve("sh").toString(), "-c", line).directory(folder.toFile());
+        builder.environment().putAll(Map.of("TMPDIR", folder.toString(), "JAVA25_HOME", System.getProperty("java.home"), "PATH",
+                Path.of("../docker").toAbsolutePath() + ":" + TestDistribution.built().resolve("bin") + ":" + folder + ":/usr/bin:/bin"));
+        return builder.redirectErrorStream(true);
+    }
+
+    private String run(String line) throws IOException {
+        return new String(shell(line).start().getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    }
+
+    private String health(int port) throws IOException {
+        return run("healthcheck " + port + " && echo " + HEALTHY);
+    }
+
+    private void awaitHealth(int port, String expected) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(health(port)).contains(expected));
+    }
+
+    @Test
+    void aNodeIsHealthyOnceItHasARoleInAClusterThatServes() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.unformed(2);
+                Connection primary = Connection.to(cluster.node(0).port());
+                Connection replica = Connection.to(cluster.node(1).port())) {
+            assertThat(health(cluster.node(0).port())).startsWith("the cluster is down");
+            primary.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            awaitHealth(cluster.node(0).port(), HEALTHY);
+            assertThat(primary.cli("SET", "key", "value")).isEqualTo("OK");
+
+            primary.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(1).port()));
+            awaitHealth(cluster.node(1).port(), "neither slots nor a primary");
+            replica.configure("masterauth", "wrong");
+            replica.configure("masteruser", "unknown");
+            replica.ask("CLUSTER", "REPLICATE", cluster.node(0).id().hex());
+            awaitHealth(cluster.node(1).port(), "not in sync");
+            replica.ask("CONFIG", "SET", "masteruser", "", "masterauth", "");
+            awaitHealth(cluster.node(1).port(), HEALTHY);
+        }
+    }
+
+    @Test
+    void aLostPrimaryLeavesOtherNodesHealthyUntilTheyStartAgain() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "2000")) {
+            int port = cluster.node(0).port();
+            awaitHealth(port, HEALTHY);
+            cluster.node(2).stop();
+            assertThat(health(cluster.node(2).port())).endsWith("does not answer");
+            assertThat(health(cluster.node(1).port())).as("a node that has not been healthy before").doesNotContain(HEALTHY);
+            await().atMost(TIMEOUT).until(() -> !cluster.node(0).view().ok());
+            assertThat(health(port)).isEqualTo(HEALTHY);
+
+            cluster.node(0).stop();
+            cluster.node(0).start();
+            assertThat(health(port)).doesNotContain(HEALTHY);
+            cluster.node(2).start();
+            awaitHealth(port, HEALTHY);
+        }
+    }
+
+    @Test
+    void theCheckNeedsThePasswordToSeeMoreThanAnAnswer() throws IOException {
+        try (TestNode node = TestNode.start("--cluster-enabled", "yes"); Connection client = Connection.raw(node)) {
+            client.configure("requirepass", "secret");
+            assertThat(health(node.port())).endsWith(HEALTHY);
+            assertThat(run("GRANARY_PASSWORD=secret healthcheck " + node.port())).startsWith("the cluster is down");
+            assertThat(run("VALKEYCLI_AUTH=secret valkey-cli -p " + node.port() + " ping")).isEqualTo("PONG");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"valkey-server OPTIONS", "sh -c 'redis-server OPTIONS'"})
+    void commandsForOtherImagesStartANodeWithTheDefaultsOfTheContainer(String command) throws IOException {
+        int port = NodePorts.next();
+        Process container = shell("exec entrypoint " + command.replace("OPTIONS", "--bind 127.0.0.1 --rehearsal no --port " + port))
+                .redirectOutput(folder.resolve("log").toFile()).start();
+        try {
+            awaitHealth(port, HEALTHY);
+            assertThat(run("valkey-cli -p " + port + " config get protected-mode")).isEqualTo("protected-mode\nno");
+            assertThat(run("redis-cli -p " + port + " info server").lines()).as("the node gets the signals of the container")
+                    .contains("process_id:" + container.pid());
+        } finally {
+            container.descendants().forEach(ProcessHandle::destroyForcibly);
+            container.destroyForcibly().onExit().join();
+        }
+    }
+}
