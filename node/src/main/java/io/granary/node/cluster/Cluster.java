@@ -16,6 +16,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.network.SocketMark;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.process.StartFailure;
 import io.granary.node.pubsub.EventForwarding;
@@ -56,6 +57,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
 
     private final ClusterSettings settings;
     private final boolean enabled;
+    private final SocketMark mark;
     private final Endpoints endpoints;
     private final LongSetting sendLimit;
     private final BusGuard guard;
@@ -103,6 +105,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         enabled = clusterEnabled.value();
         this.ending = ending;
         settings = new ClusterSettings(configuration);
+        mark = new SocketMark(configuration, log);
         endpoints = new Endpoints(configuration);
         setSlot = new SetSlotCommand(this, keyspace, condition, log, threads);
         scan = new ClusterScanCommand(this, random);
@@ -238,7 +241,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
                     + "than your Redis port. Your Redis port number must be 55535 or less.");
         }
         try {
-            driver.start(settings.addresses(), settings.busPort(), ownReplication);
+            driver.start(settings.addresses(), settings.busPort(), mark, ownReplication);
         } catch (IOException e) {
             throw new StartFailure(e.getMessage());
         }

@@ -8,6 +8,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
 import io.granary.node.network.RefusedConnection;
+import io.granary.node.network.SocketMark;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.RefusedAddress;
@@ -124,7 +125,7 @@ final class ClusterBus {
     }
 
     /** Opens the listening sockets. Peers have to wait until {@link #letIn}. The operator reads the message of a failure. */
-    void bind(List<BindAddress> addresses, int port) throws IOException {
+    void bind(List<BindAddress> addresses, int port, SocketMark mark) throws IOException {
         // all of IPv6 first: that socket takes IPv4 as well, and leaves no room for one that takes IPv4 alone
         List<BindAddress> ordered = new ArrayList<>(addresses);
         ordered.sort(Comparator.comparing(address -> !address.host().equals("::*")));
@@ -138,6 +139,7 @@ final class ClusterBus {
         if (listeners.isEmpty()) {
             throw new BindException("No bind address is configured, but it is required for the Cluster bus.");
         }
+        listeners.forEach(mark::apply);
         guard.start(listeners.stream().allMatch(each -> ((InetSocketAddress) each.localAddress()).getAddress().isLoopbackAddress()),
                 this::dropOutdated);
     }

@@ -20,6 +20,7 @@ import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.network.SocketMark;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.pubsub.EventForwarding;
 import io.granary.node.pubsub.PubSub;
@@ -145,14 +146,14 @@ public final class GossipDriver {
      * @param ownReplication carries out what the machine decides about replication
      * @throws IOException if the node cannot start, with the line that the operator is to read
      */
-    public void start(List<BindAddress> addresses, int busPort, ReplicationOrders ownReplication) throws IOException {
+    public void start(List<BindAddress> addresses, int busPort, SocketMark mark, ReplicationOrders ownReplication) throws IOException {
         replication = ownReplication;
         replication.onLeaseNeeded(() -> tell(() -> leaseUsed(true)));
         boolean started = false;
         try {
             store.lock();
             machine = store.load(initialSettings, random);
-            bus.bind(addresses, busPort);
+            bus.bind(addresses, busPort, mark);
             run(() -> {
                 handle(new Input.Started());
                 replication.inspectFiles();

@@ -41,6 +41,7 @@ final class NetworkDirectives {
                     "The maximum number of connections that wait to be accepted.").fixed().effective(),
             path("unixsocket", "The path of a Unix socket for clients.").fixed().effective(),
             of("unixsocketperm", WholeNumber.octal(0, 0777), "0", "The permissions of the Unix socket.").fixed().effective(),
+            optionalText("unixsocketgroup", "The group that owns the Unix socket (Valkey).").effective().ofNode(),
             number("timeout", 0, Integer.MAX_VALUE, 0,
                     "Seconds after which the node disconnects an idle client; 0 for never.").effective(),
             number("tcp-keepalive", 0, Integer.MAX_VALUE, 300,
@@ -58,7 +59,9 @@ final class NetworkDirectives {
                     "The maximum number of connections that an event loop accepts in one round."),
             number("max-new-tls-connections-per-cycle", 1, 1000, 1,
                     "The maximum number of TLS connections that an event loop accepts in one round."),
-            number("socket-mark-id", 0, 0xffffffffL, 0, "A mark on the listening sockets for packet filters.").fixed(),
+            number("socket-mark-id", 0, 0xffffffffL, 0,
+                    "A mark for packet filters on the sockets that listen for clients and the bus, but not on `sentinel-port`. "
+                            + "It needs Linux and CAP_NET_ADMIN.").fixed().effective(),
             of("client-output-buffer-limit", new OutputBufferLimits(), BUFFERS.output(),
                     "The maximum size of the replies that wait for a client. The node disconnects a client above this limit."
                             + IN_CONTAINER).effective(),

@@ -20,7 +20,6 @@ final class ValkeyDirectives {
             number("events-per-io-thread", 0, Integer.MAX_VALUE, 2,
                     "The number of events for which Valkey uses one more thread."),
             number("prefetch-batch-max-size", 0, 128, 16, "The maximum number of keys that are prefetched together."),
-            optionalText("unixsocketgroup", "The group that owns the Unix socket.").ofNode(),
             number("active-defrag-cycle-us", 0, 100_000, 200, "For how many microseconds at a time `activedefrag` works.").effective(),
             choice("cluster-config-save-behavior", "sync",
                     "What a node does if it cannot save nodes.conf. Granary continues, but does not vote.", "sync", "best-effort"),

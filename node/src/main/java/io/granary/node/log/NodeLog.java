@@ -70,6 +70,11 @@ public final class NodeLog {
         return new NodeLog(sink, new JsonLine(0), LogOutput.to(OutputStream.nullOutputStream()), false);
     }
 
+    /** A log that also writes to the syslog. Only for a node that has its process to itself. */
+    public NodeLog withSyslog(String ident, String facility) {
+        return new NodeLog(new SyslogSink(sink, ident, facility), format, output, file);
+    }
+
     /** Whether lines go to a file and not to the standard output. */
     public boolean isFile() {
         return file;

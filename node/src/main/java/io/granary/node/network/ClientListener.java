@@ -30,9 +30,11 @@ import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,11 +65,13 @@ public final class ClientListener implements AutoCloseable {
     private final LongSetting clientsMax;
     private final long filesForClients = OpenFiles.clientsMax();
     private final KeepAlive keepAlive;
+    private final SocketMark mark;
     private final ProtectedMode protectedMode;
     private final TextSetting unixSocket;
     /** Null if there is no Unix socket. */
     private final @Nullable Path unixPath;
     private final LongSetting unixSocketMode;
+    private final TextSetting unixSocketGroup;
     private final AttributeKey<Long> id = AttributeKey.valueOf(ClientListener.class, "id");
     private final List<Channel> unixSockets = new ArrayList<>(1);
     private final Acceptors acceptors;
@@ -90,10 +94,13 @@ public final class ClientListener implements AutoCloseable {
         acceptors = new Acceptors(loops, configuration.number("tcp-backlog").intValue());
         LongSetting keepAliveSeconds = configuration.number("tcp-keepalive");
         keepAlive = new KeepAlive(keepAliveSeconds, loops.transport());
+        mark = new SocketMark(configuration, log);
         protectedMode = new ProtectedMode(configuration, registry.users());
         unixSocket = configuration.text("unixsocket");
         unixPath = configuration.path("unixsocket");
         unixSocketMode = configuration.number("unixsocketperm");
+        unixSocketGroup = configuration.text("unixsocketgroup");
+        unixSocketGroup.onChange(this::applyUnixGroup);
         keepAliveSeconds.onChange(this::applyKeepAlive);
         String refusal = "Unable to listen on this port. Check server logs.";
         LongSetting port = configuration.number("port");
@@ -197,6 +204,7 @@ public final class ClientListener implements AutoCloseable {
                 throw new StartFailure("Failed listening on port " + number + " (" + port.purpose() + "), aborting.");
             }
             keepAlive.apply(port.bound());
+            port.bound().forEach(mark::apply);
         } catch (StartFailure failure) {
             port.close();
             throw failure;
@@ -224,12 +232,30 @@ public final class ClientListener implements AutoCloseable {
         try {
             Files.deleteIfExists(path);
             unixSockets.add(listenUnix(type, new DomainSocketAddress(path.toString())));
+            applyUnixGroup();
             int mode = unixSocketMode.intValue();
             if (mode != 0) {
                 Files.setPosixFilePermissions(path, permissions(mode));
             }
         } catch (IOException e) {
             throw new StartFailure("Failed opening Unix socket: " + path + ": " + DiskReason.of(e));
+        } catch (BadValueException e) {
+            throw new StartFailure("Failed opening Unix socket: " + path + ": " + e.getMessage());
+        }
+    }
+
+    private void applyUnixGroup() throws BadValueException {
+        if (unixPath == null || unixSocketGroup.isEmpty()) {
+            return;
+        }
+        String group = unixSocketGroup.value();
+        try {
+            Files.setAttribute(unixPath, "posix:group",
+                    unixPath.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(group), LinkOption.NOFOLLOW_LINKS);
+        } catch (UserPrincipalNotFoundException _) {
+            throw new BadValueException("there is no group " + group);
+        } catch (IOException e) {
+            throw new BadValueException("the socket cannot be given to the group " + group + ": " + DiskReason.of(e));
         }
     }
 

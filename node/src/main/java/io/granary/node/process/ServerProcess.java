@@ -70,6 +70,9 @@ public final class ServerProcess {
             return FAILED;
         }
         NodeLog log = NodeLog.open(configuration, out);
+        if (configuration.flag("syslog-enabled").value()) {
+            log = log.withSyslog(configuration.text("syslog-ident").value(), configuration.choice("syslog-facility").value());
+        }
         nettyLog.writeTo(log);
         if (!configuration.sources().definitions().isEmpty()) {
             LibraryLogs.silence();

@@ -19,6 +19,7 @@ import io.netty.buffer.Unpooled;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -38,7 +39,6 @@ final class RedisTable {
 
     /** Marks an error that the statistics have already counted. In Redis, scripts can see this field, too. */
     private static final String COUNTED = "ignore_error_stats_update";
-
 
     private final NodeLog log;
     private final Request request = new Request();
@@ -337,11 +337,12 @@ final class RedisTable {
                 text.append(i > 2 ? " " : "").append(call.string(i));
             }
         }
+        String message = new String(text.toString().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
         switch (level.intValue()) {
-            case 0 -> log.debug(text.toString());
-            case 1 -> log.verbose(text.toString());
-            case 2 -> log.notice(text.toString());
-            default -> log.warning(text.toString());
+            case 0 -> log.debug(message);
+            case 1 -> log.verbose(message);
+            case 2 -> log.notice(message);
+            default -> log.warning(message);
         }
         return Results.none();
     }

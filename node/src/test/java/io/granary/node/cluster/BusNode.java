@@ -12,6 +12,7 @@ import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.network.SocketMark;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.pubsub.PubSub;
 import io.granary.node.system.Clock;
@@ -65,7 +66,8 @@ final class BusNode implements AutoCloseable {
     static BusNode start(Path directory, int busPort, long nodeTimeoutMs, Clock clock, ReplicationOrders replication)
             throws IOException {
         BusNode node = new BusNode(directory, busPort, nodeTimeoutMs, clock);
-        node.driver.start(List.of(new BindAddress("127.0.0.1", false)), busPort, replication);
+        node.driver.start(List.of(new BindAddress("127.0.0.1", false)), busPort,
+                new SocketMark(Configuration.initial(), NodeLog.silent()), replication);
         return node;
     }
 

@@ -11,6 +11,7 @@ import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.network.SocketMark;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.system.Clock;
 import io.granary.node.tls.NodeTls;
@@ -98,7 +99,7 @@ final class ClusterBusTest {
         while (true) {
             int port = NodePorts.next();
             try {
-                bus.bind(addresses, port);
+                bus.bind(addresses, port, new SocketMark(Configuration.initial(), NodeLog.silent()));
                 return port;
             } catch (IOException _) {
                 // another process has taken the port, so try the next one
