@@ -33,6 +33,6 @@ record Clients(
         BusyScripts busyScripts = new BusyScripts(base.condition(), keyspace);
         return new Clients(
                 access, registry, channels, new Tracking(keyspace, registry, base.configuration().number("tracking-table-max-keys")),
-                busyScripts, new Scripting(base.configuration(), busyScripts, base.clock(), base.log()));
+                busyScripts, new Scripting(base.configuration(), busyScripts, base.threads(), base.clock(), base.log()));
     }
 }

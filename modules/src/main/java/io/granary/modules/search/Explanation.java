@@ -6,6 +6,7 @@ import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
 import io.granary.modules.search.query.Term;
 import io.granary.modules.search.text.Letters;
+import io.granary.slots.command.HeapRoom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -14,10 +15,15 @@ import org.jspecify.annotations.Nullable;
 /** The reply to FT.EXPLAIN: a query as a tree, with a line for each part. */
 final class Explanation {
 
+    /** The heap for a line beside its characters. */
+    private static final int LINE_BYTES = 48;
+
     private final Index index;
     private final @Nullable String language;
     private final List<String> lines = new ArrayList<>();
     private int depth;
+    private long bytes;
+    private long bytesWithRoom = 1 << 16;
 
     private Explanation(Index index, @Nullable String language) {
         this.index = index;
@@ -41,6 +47,12 @@ final class Explanation {
     }
 
     private void line(String text) {
+        bytes += LINE_BYTES + 2L * depth + text.length();
+        if (bytes > bytesWithRoom) {
+            // the indented lines of a deep query are a thousand times its size, and the reply makes two copies of them
+            bytesWithRoom = 2 * bytes;
+            HeapRoom.require(3 * bytesWithRoom);
+        }
         lines.add("  ".repeat(depth) + text);
     }
 

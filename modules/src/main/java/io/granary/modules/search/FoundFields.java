@@ -99,7 +99,7 @@ final class FoundFields {
         }
         Set<String> found = new LinkedHashSet<>();
         for (Field field : index.definition().fields()) {
-            Value value = field.type() == FieldType.TEXT ? field(document, field.name()) : null;
+            Value value = field.type() == FieldType.TEXT ? read(document, field.name()) : null;
             if (value != null && value.first() instanceof Value.Text(String text)) {
                 highlighter.addFound(field.name(), text, found);
             }
@@ -114,8 +114,13 @@ final class FoundFields {
      */
     @Nullable Value field(int document, String name) {
         Value computed = computed(document, name);
-        if (computed != null || !exists(document)) {
-            return computed;
+        return computed != null ? computed : read(document, name);
+    }
+
+    /** A value of the document itself, even if a computed one has the same name. */
+    private @Nullable Value read(int document, String name) {
+        if (!exists(document)) {
+            return null;
         }
         Source source = source(name);
         Field field = index.definition().field(name);

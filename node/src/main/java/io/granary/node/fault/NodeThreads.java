@@ -4,6 +4,7 @@ import io.granary.node.priority.ThreadPriority;
 import io.granary.node.system.Uncaught;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -20,6 +21,12 @@ import org.jspecify.annotations.Nullable;
  * <p>All threads are daemons. A name that ends with a hyphen gets the number of the thread.
  */
 public final class NodeThreads implements Thread.UncaughtExceptionHandler {
+
+    /**
+     * Enough for each nested input at its limit, also beside the guard zones of a system with large pages. A thread takes memory only for
+     * the part that it has used. {@code bin/granary-server} gives the same to the main thread, and to those that carry virtual threads.
+     */
+    private static final long STACK_BYTES = 4L << 20;
 
     private static final long IDLE_SECONDS = 10;
 
@@ -58,6 +65,11 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
     /** A thread of the system that the caller starts. */
     public Thread unstarted(String name, Runnable task) {
         return factory(name).newThread(task);
+    }
+
+    /** Runs each task on a thread of its own with a stack of this size. */
+    public Executor withStack(String name, long stackBytes) {
+        return task -> named(Thread.ofPlatform().daemon().stackSize(stackBytes), name).start(task);
     }
 
     /** Runs tasks in their order, on one thread that stays. */
@@ -103,7 +115,7 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
     }
 
     private ThreadFactory factory(String name) {
-        Thread.Builder builder = named(Thread.ofPlatform().daemon(), name);
+        Thread.Builder builder = named(Thread.ofPlatform().daemon().stackSize(STACK_BYTES), name);
         return priority == null ? builder.factory() : priority.factory(builder);
     }
 

@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.lua.LuaString;
 import io.granary.lua.library.cjson.JsonSettings;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.FunctionStore;
 import io.granary.node.system.Clock;
@@ -12,7 +13,10 @@ import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapLimit;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,13 +25,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Functions implements FunctionStore {
 
+    /** Four times the stack of an event loop, because calls need more room until the JVM has compiled their code. */
+    private static final long DEEP_STACK_BYTES = 256L << 20;
+
+    private final Executor deepStack;
     private final Clock clock;
     private final NodeLog log;
     private final ScriptMemory memory = new ScriptMemory();
     private final JsonSettings json = new JsonSettings();
     private volatile FunctionLibraries current = new FunctionLibraries();
 
-    public Functions(Clock clock, NodeLog log) {
+    public Functions(NodeThreads threads, Clock clock, NodeLog log) {
+        this.deepStack = threads.withStack("load-library", DEEP_STACK_BYTES);
         this.clock = clock;
         this.log = log;
     }
@@ -77,8 +86,24 @@ public final class Functions implements FunctionStore {
         }
         HeapRoom.requireWithin(HeapLimit.LIBRARY, code.length());
         requireRoom(beside.bytes() + code.length());
-        FunctionRegistration registered = newEngine().load(code, limited);
+        FunctionRegistration registered = limited ? newEngine().load(code, true) : loadAccepted(code);
         return new FunctionLibrary(name, code, registered.functions(), registered.reach(), registered.level(), new ConcurrentHashMap<>());
+    }
+
+    /** Runs code that a node has accepted. It has run on an event loop there, so it may need more stack than this thread has. */
+    private FunctionRegistration loadAccepted(LuaString code) {
+        try {
+            return newEngine().load(code, false);
+        } catch (CommandException refusal) {
+            if (!refusal.text().contains("stack overflow")) {
+                throw refusal;
+            }
+        }
+        try {
+            return CompletableFuture.supplyAsync(() -> newEngine().load(code, false), deepStack).join();
+        } catch (CompletionException failure) {
+            throw failure.getCause() instanceof CommandException refusal ? refusal : failure;
+        }
     }
 
     /** Loads a set of libraries from their codes. */

@@ -4,6 +4,7 @@ import io.granary.node.condition.BusyScripts;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.SuspendableScripts;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import io.granary.resp.RequestEncoder;
@@ -20,9 +21,9 @@ public final class Scripting implements AutoCloseable {
     private final ScriptCommands scriptCommands;
     private final FunctionCommands functionCommands;
 
-    public Scripting(Configuration configuration, BusyScripts busyScripts, Clock clock, NodeLog log) {
+    public Scripting(Configuration configuration, BusyScripts busyScripts, NodeThreads threads, Clock clock, NodeLog log) {
         contexts = new ScriptContexts(busyScripts, configuration.number("busy-reply-threshold"));
-        functions = new Functions(clock, log);
+        functions = new Functions(threads, clock, log);
         scriptCommands = new ScriptCommands(contexts, functions.memory(), log);
         functionCommands = new FunctionCommands(functions, contexts, configuration.flag("rdbcompression"), clock);
     }

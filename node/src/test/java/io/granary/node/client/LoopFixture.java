@@ -150,7 +150,7 @@ final class LoopFixture implements AutoCloseable {
         families.add(new ClientCommands(registry, condition, barrier, busyScripts).table());
         families.add(new ServerCommands(_ -> null, shutdown, busyScripts).table());
         families.add(ClusterModeCommands.TABLE);
-        Scripting scripting = new Scripting(configuration, busyScripts, Clock.SYSTEM, NodeLog.silent());
+        Scripting scripting = new Scripting(configuration, busyScripts, faults.threads(), Clock.SYSTEM, NodeLog.silent());
         families.addAll(scripting.families());
         families.add(commands);
         table = new CommandTable<>(families);

@@ -93,12 +93,16 @@ final class FixedLimitsTest {
                 case "error, status or log line of a script" ->
                         unless(reply(client, "EVAL", "return {ok = ARGV[1]}", "0", text(size)).text().length() == size);
 
+                case "size of a regular expression in `ARGREP` or a JSON path" ->
+                        error(client, words("ARGREP k - + RE", "a{990}".repeat(99) + text(size - 99_000)));
                 case COMPARED_NAME -> listForComparison(size);
                 case COMPARED_NAMES -> expectForComparison(size);
 
                 case "arrays and objects within each other" ->
                         error(client, "JSON.SET", "k", "$", "[".repeat((int) size) + "]".repeat((int) size));
                 case "steps of a path" -> error(client, "JSON.GET", "k", "$" + ".a".repeat((int) size));
+                case "filters and parentheses of a path within each other" -> error(client, "JSON.GET", "k", "$[?" + nested(size) + "]");
+                case "levels that a path and its filters descend together" -> descend((int) size);
                 case "length of a path" -> error(client, "JSON.GET", "k", "$." + text(size - 2));
 
                 case "fields of an index" -> create(each(size, i -> "f" + i + " NUMERIC").collect(joining(" ")));
@@ -106,6 +110,10 @@ final class FixedLimitsTest {
                 case "components of a vector field" -> create("v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC L2 DIM " + size);
                 case "arguments of `FT.CREATE`" -> error(client, "FT.CREATE", "i", "PREFIX", "1", text(size), "SCHEMA", "f", "TAG");
                 case "query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", " ".repeat((int) size - 1) + "a");
+                case "levels of a query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", nested(size));
+                case "levels of an expression" -> create("f TEXT") + error(client, words("FT.AGGREGATE i * FILTER", nested(size)));
+                case "`GROUPBY` and `SORTBY` steps of a request" ->
+                        create("f TAG") + error(client, words("FT.AGGREGATE i *" + " GROUPBY 1 @f".repeat((int) size)));
                 case "value of a field" -> find("f TEXT", "*", "f", text(size));
                 case "texts of a key" ->
                         find("a TEXT b TEXT c TEXT", "*", "a", text(12 * MB), "b", text(12 * MB), "c", text(size - 24 * MB));
@@ -198,6 +206,17 @@ final class FixedLimitsTest {
         private String expectForComparison(long bytes) {
             takeAllSlots(client);
             return error(client, words("COMPARE EXPECT 1 1", names(bytes, 128).flatMap(name -> Stream.of("0", name))));
+        }
+
+        private static String nested(long levels) {
+            return "(".repeat((int) levels - 1) + "1" + ")".repeat((int) levels - 1);
+        }
+
+        /** Each filter begins at the root again, which is a level, too. */
+        private String descend(int levels) {
+            reply(client, "JSON.SET", "k", "$", "[".repeat(101) + "]".repeat(101));
+            return error(client, "JSON.GET", "k",
+                    ("$" + "[0]".repeat(99) + "[?").repeat(levels / 100) + "$" + "[0]".repeat(levels % 100 - 1) + "]".repeat(levels / 100));
         }
 
         private String create(String schema) {

@@ -201,6 +201,16 @@ final class SmallHeapTest {
         }
     }
 
+    @Test
+    void shortRequestsThatWouldUnfoldBeyondTheHeapAreRefused() {
+        try (Connection client = node.connect()) {
+            reply(client, words("FT.CREATE deep PREFIX 1 deep: SCHEMA f TEXT"));
+            assertThat(error(client, "FT.EXPLAIN", "deep", "~".repeat(250) + "(" + "x ".repeat(40_000) + ")")).startsWith("OOM");
+            reply(client, words("FT.DROPINDEX deep"));
+            assertThat(error(client, words("ARGREP k - + RE ((a{1000}){1000}){1000}"))).contains("a regular expression may have");
+        }
+    }
+
     /** Several clients send a request at the same time. */
     private void requireRefusals(String... request) throws InterruptedException, ExecutionException {
         try (ExecutorService clients = Executors.newFixedThreadPool(SmallHeapNode.EVENT_LOOPS)) {

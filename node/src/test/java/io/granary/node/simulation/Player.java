@@ -70,6 +70,8 @@ public final class Player {
         new GenerousWaits().beforeAll(null);
         Socket.setSocketImplFactory(BlockingSocket::new);
         ServerSocket.setSocketFactory(BlockingSocket::new);
+        // all simulated threads are virtual, and short searches are to run on them as in a server
+        System.setProperty("granary.large-stacks", "true");
         Thread.ofPlatform().daemon().name("watchdog").start(Player::watch);
         while (true) {
             Play play;

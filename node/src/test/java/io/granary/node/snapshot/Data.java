@@ -39,7 +39,8 @@ final class Data implements AutoCloseable {
     final NativeMemory memory = NativeMemory.reserve(1L << 30, MemoryOptions.TEST);
     final Keyspace keyspace;
     final SnapshotServices services;
-    final FunctionStore functions = new Functions(Clock.SYSTEM, NodeLog.silent());
+    private final Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
+    final FunctionStore functions = new Functions(faults.threads(), Clock.SYSTEM, NodeLog.silent());
     /** Detects buffers that were not released. */
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
 
@@ -47,7 +48,7 @@ final class Data implements AutoCloseable {
         keyspace = new Keyspace(memory, new KeyHash(11, 22), clustered ? 1 : 4, clustered, clustered ? 64 : 1);
         Configuration configuration = Configuration.of(directives);
         services = new SnapshotServices(keyspace, functions, () -> allocator, () -> EvictionPolicy.NOEVICTION, Clock.SYSTEM,
-                new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { }), new Demand() {
+                faults, new Demand() {
                     @Override
                     public long commands() {
                         return 0;

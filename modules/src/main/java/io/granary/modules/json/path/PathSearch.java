@@ -7,6 +7,7 @@ import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.JsonType;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.command.RegexSize;
 import io.granary.slots.memory.Layouts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -25,6 +26,12 @@ public final class PathSearch {
 
     /** A longer text is copied only if the heap has room for it. */
     private static final int SHORT_TEXT_BYTES = 1 << 16;
+
+    /**
+     * The most steps that are applied within each other. One path needs at most 256, but each of its filters may begin at the root again.
+     * Each step needs room on the stack.
+     */
+    private static final int LEVELS_MAX = 1024;
 
     private static final int INITIAL_DEPTH = 8;
 
@@ -53,6 +60,8 @@ public final class PathSearch {
         /** The number of values that they have looked at. */
         private int visits;
 
+        private int levels;
+
         /** Whether a filter has selected a single value. */
         private boolean single;
 
@@ -68,6 +77,7 @@ public final class PathSearch {
         private boolean isFound(String regex, String text) {
             Pattern known = pattern;
             if (known == null || !regex.equals(expression)) {
+                RegexSize.check(regex);
                 try {
                     known = Pattern.compile(regex);
                 } catch (PatternSyntaxException _) {
@@ -143,6 +153,14 @@ public final class PathSearch {
         if (++shared.visits > VISITS_MAX) {
             throw TOO_MANY_VISITS;
         }
+        if (++shared.levels > LEVELS_MAX) {
+            throw new CommandException("ERR a path and its filters may descend " + LEVELS_MAX + " levels together");
+        }
+        apply(step, start, at);
+        shared.levels--;
+    }
+
+    private void apply(int step, long start, long at) {
         if (step == steps.size()) {
             matches.add(start, at, depth == 0 ? Matches.NONE : number(depth - 1));
             return;

@@ -1,5 +1,6 @@
 package io.granary.modules.search.rows;
 
+import io.granary.slots.command.CommandException;
 import java.util.List;
 
 /**
@@ -7,11 +8,17 @@ import java.util.List;
  * and LIMIT, the later one gives the number of rows.
  */
 public final class Arrangement {
+    /** The most GROUPBYs and SORTBYs of a request. Each calls the step before it, and a GROUPBY may put values into a further list. */
+    private static final int COLLECTING_MAX = 128;
+
     private Arrangement() {}
 
     /** Adds the next step of a request. A LIMIT always ends up directly after its SORTBY. */
     public static void add(List<Step> steps, Step step) {
-        int last = last(steps);
+        if (collects(step) && steps.stream().filter(Arrangement::collects).count() >= COLLECTING_MAX) {
+            throw new CommandException("The request has more than " + COLLECTING_MAX + " GROUPBY and SORTBY steps");
+        }
+        int last = step instanceof Step.Limit || step instanceof Step.SortBy ? last(steps) : -1;
         Step earlier = last < 0 ? null : steps.get(last);
         if (step instanceof Step.Limit && earlier instanceof Step.SortBy sortBy) {
             steps.set(last, new Step.SortBy(sortBy.keys(), Step.SortBy.NO_MAX));
@@ -27,6 +34,10 @@ public final class Arrangement {
         } else {
             steps.add(step);
         }
+    }
+
+    private static boolean collects(Step step) {
+        return step instanceof Step.GroupBy || step instanceof Step.SortBy;
     }
 
     /** The position of the last SORTBY or LIMIT; -1 if there is none after the last GROUPBY. */

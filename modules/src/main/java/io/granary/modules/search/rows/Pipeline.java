@@ -100,25 +100,16 @@ final class Pipeline {
 
     /** Adds a step that changes each row. */
     private void each(Consumer<Row> change) {
-        Rows source = rows;
-        rows = () -> {
-            Row row = source.next();
-            if (row != null) {
-                change.accept(row);
-            }
-            return row;
-        };
+        filter(row -> {
+            change.accept(row);
+            return true;
+        });
     }
 
     private void filter(Predicate<Row> condition) {
-        Rows source = rows;
-        rows = () -> {
-            Row row = source.next();
-            while (row != null && !condition.test(row)) {
-                row = source.next();
-            }
-            return row;
-        };
+        RowSteps steps = rows instanceof RowSteps last ? last : new RowSteps(rows);
+        steps.add(condition);
+        rows = steps;
     }
 
     // -- fields of documents

@@ -62,6 +62,8 @@ final class LocalSearches implements AutoCloseable {
     /** Leaves a part of the core to clients. */
     private static final long UPKEEP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int QUIET_TICKS_MAX = 10;
+    /** Whether the launcher has given virtual threads the stack for the deepest query. In an application's JVM, they have less. */
+    private static final boolean LARGE_STACKS = Boolean.getBoolean("granary.large-stacks");
 
     /** The commands that do not wait for an index which still reads all keys, and how long they wait for a smaller part of this work. */
     private static final Map<String, Long> CATCH_UP_MS_MAX = Map.of("FT.INFO", 500L, "FT._LIST", 0L, "FT.EXPLAIN", 0L, "FT.EXPLAINCLI", 0L);
@@ -248,9 +250,10 @@ final class LocalSearches implements AutoCloseable {
         }
     }
 
-    /** Runs a short search. Returns null if it takes longer, or if another search runs. */
+    /** Runs a short search. Returns null if it takes longer, if another search runs, or if this thread may lack the stack. */
     private @Nullable ByteBuf searchBriefly(Search search) {
-        if (deletes(search.request) || closed || !turn.tryLock()) {
+        boolean smallStack = !LARGE_STACKS && Thread.currentThread().isVirtual();
+        if (smallStack || deletes(search.request) || closed || !turn.tryLock()) {
             return null;
         }
         try {
