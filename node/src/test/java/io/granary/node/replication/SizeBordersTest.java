@@ -91,7 +91,8 @@ class SizeBordersTest {
             List<String> keys = fill(there);
             String expected = digest(there);
             there.ask("SAVE");
-            try (Peer granary = Peer.start(LiveServer.Kind.GRANARY, "--dir", folder.toString())) {
+            try (Peer granary = Peer.start(LiveServer.Kind.GRANARY, "--dir", folder.toString(), "--hash-max-listpack-value", "20000",
+                    "--set-max-listpack-value", "20000")) {
                 assertThat(digest(granary.connection())).isEqualTo(expected);
                 for (String key : keys) {
                     assertThat(granary.text("RESTORE", key, "0", there.ask("DUMP", key).text(), "REPLACE")).as(key).isEqualTo("OK");

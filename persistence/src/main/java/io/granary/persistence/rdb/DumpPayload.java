@@ -70,7 +70,7 @@ public final class DumpPayload {
             Arena arena) {
         int version = receiver.valkey9 && type == ValueType.HASH ? RdbWriter.VERSION_OF_VALKEY : VERSION_READ_BY_ALL;
         ValueFormat format = ValueFormats.of(type);
-        int rdbType = format.rdbType(encoding, version);
+        int rdbType = format.rdbType(encoding, version, bytes, offset, length);
         return payload(version == RdbWriter.VERSION_OF_VALKEY ? version : RdbFormat.versionOf(rdbType), out -> {
             out.unsignedByte(rdbType);
             out.dialect(receiver.dialect);

@@ -75,13 +75,13 @@ final class HashFormat implements ValueFormat {
             }
             case RdbFormat.TYPE_HASH_LISTPACK_EXPIRING -> {
                 out.littleEndianLong(0);
-                out.listpack(bytes, offset, length);
+                out.string(bytes, offset, length);
             }
             case RdbFormat.TYPE_HASH_EXPIRING_VALKEY -> {
                 out.length(Listpack.count(bytes, offset) / EXPIRING_STEP);
                 expiringOfValkey(bytes, offset, out);
             }
-            default -> out.listpack(bytes, offset, length);
+            default -> out.string(bytes, offset, length);
         }
     }
 

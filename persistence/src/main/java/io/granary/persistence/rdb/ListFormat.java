@@ -49,7 +49,7 @@ final class ListFormat implements ValueFormat {
         } else {
             out.length(1);
             out.length(PACKED_NODE);
-            out.listpack(bytes, offset, length);
+            out.string(bytes, offset, length);
         }
     }
 

@@ -136,18 +136,16 @@ final class RdbOutput implements AutoCloseable {
 
     /** Writes a listpack as a string, in the dialect of the reader. */
     void listpack(MemorySegment bytes, long offset, long length) throws IOException {
-        if (dialect == ListpackDialect.PADDED) {
+        if (dialect == ListpackDialect.PADDED || !ListpackDialect.differFor(bytes, offset, length)) {
             string(bytes, offset, length);
             return;
         }
-        try (NativeBytes shortest = new NativeBytes()) {
-            if (!ListpackDialect.SHORTEST.translate(bytes, offset, length, shortest)) {
-                string(bytes, offset, length);
-            } else if (dialect == null) {
-                throw new UnknownDialectException();
-            } else {
-                string(shortest.segment(), 0, shortest.length());
-            }
+        if (dialect == null) {
+            throw new UnknownDialectException();
+        }
+        try (NativeBytes translated = new NativeBytes()) {
+            dialect.translate(bytes, offset, length, translated);
+            string(translated.segment(), 0, translated.length());
         }
     }
 

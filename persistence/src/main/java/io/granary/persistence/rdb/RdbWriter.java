@@ -235,7 +235,7 @@ public final class RdbWriter implements SnapshotWriter {
             MemorySegment key, long keyOffset, long keyLength, ValueType type, Encoding encoding,
             MemorySegment value, long valueOffset, long valueLength, long expiryMs) throws IOException {
         ValueFormat whole = ValueFormats.of(type);
-        rdbType = whole.rdbType(encoding, version);
+        rdbType = whole.rdbType(encoding, version, value, valueOffset, valueLength);
         key(key, keyOffset, keyLength, expiryMs);
         whole.write(rdbType, encoding, value, valueOffset, valueLength, out);
     }

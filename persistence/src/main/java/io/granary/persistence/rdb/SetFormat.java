@@ -65,10 +65,9 @@ final class SetFormat implements ValueFormat {
             }
             case RdbFormat.TYPE_SET_LISTPACK_EXPIRING -> {
                 out.littleEndianLong(ExpiryOrder.expiryMs(bytes, Listpack.first(offset), step));
-                out.listpack(bytes, offset, length);
+                out.string(bytes, offset, length);
             }
-            case RdbFormat.TYPE_SET_INTSET -> out.string(bytes, offset, length);
-            default -> out.listpack(bytes, offset, length);
+            default -> out.string(bytes, offset, length);
         }
     }
 

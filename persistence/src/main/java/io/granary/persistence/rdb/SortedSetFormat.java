@@ -70,7 +70,7 @@ final class SortedSetFormat implements ValueFormat {
     public void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)
             throws IOException {
         if (rdbType == RdbFormat.TYPE_SORTED_SET_LISTPACK) {
-            out.listpack(bytes, offset, length);
+            out.string(bytes, offset, length);
             return;
         }
         out.length(Listpack.count(bytes, offset) / STEP);

@@ -2,6 +2,7 @@ package io.granary.persistence.rdb;
 
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.ListpackDialect;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
@@ -33,6 +34,12 @@ interface ValueFormat {
      *     value, the result is the type number from the first version that has one
      */
     int rdbType(Encoding encoding, int version);
+
+    /** As the other method. A listpack that not all servers could read is written element by element. */
+    default int rdbType(Encoding encoding, int version, MemorySegment bytes, long offset, long length) {
+        boolean listpack = encoding != Encoding.INTSET && encoding.hashtable() != encoding;
+        return rdbType(listpack && ListpackDialect.differFor(bytes, offset, length) ? encoding.hashtable() : encoding, version);
+    }
 
     /** Writes a value after its type and its key. */
     void write(int rdbType, Encoding encoding, MemorySegment bytes, long offset, long length, RdbOutput out)

@@ -29,14 +29,22 @@ public enum ListpackDialect {
         return number >= (version.group(1).equals("redis") ? 8_008 : 9_001) ? SHORTEST : PADDED;
     }
 
+    /** Whether the dialects differ for a valid listpack. */
+    public static boolean differFor(MemorySegment memory, long listpack, long length) {
+        long end = listpack + length - 1;
+        for (long at = Listpack.first(listpack); end - at > FIRST_BORDER; at = Listpack.next(memory, at)) {
+            if (tailAtBorder(memory, at, end) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /**
      * Appends a listpack to an empty buffer in this dialect. Returns false, and appends nothing, if no element changes. The listpack may be
      * damaged; then the result is damaged, too.
      */
     public boolean translate(MemorySegment memory, long listpack, long length, NativeBytes into) {
-        if (length < FIRST_BORDER) {
-            return false;
-        }
         long end = listpack + length - 1;
         long copied = listpack;
         for (long at = Listpack.first(listpack); at >= 0 && at < end; ) {

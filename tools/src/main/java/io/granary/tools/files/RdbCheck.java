@@ -65,7 +65,7 @@ public final class RdbCheck implements RdbVisitor {
         }
     }
 
-    /** Granary writes long elements in listpacks only for streams. */
+    /** Only streams have no format without listpacks. */
     private void checkDialect(RdbEntry stream) {
         NativeBytes value = stream.value().bytes();
         try (Arena arena = Arena.ofConfined()) {

@@ -140,6 +140,8 @@ class EveryValueInBackupTest extends EmbeddedStories {
             fill(cluster.node(0).port(), 0);
             fillHashesWithExpiries(node);
             node.ask("XADD", "stream:border", "1-1", "field", "x".repeat(16_378), "last", "1");
+            node.ask("RPUSH", "list:border", "x".repeat(16_378), "last");
+            node.ask("ZADD", "sortedset:border", "1", "x".repeat(16_378), "2", "last");
             node.ask("HSET", "hash:border", "field", "x".repeat(16_378), "last", "1");
             tell(0, ENTRY);
             String backup = folder.resolve("backup").toString();
