@@ -46,7 +46,7 @@ final class PersistenceDirectives {
             size("auto-aof-rewrite-min-size", 0, Long.MAX_VALUE, 64 << 20,
                     "The minimum size at which the node rewrites the append-only file.").effective(),
             flag("aof-load-truncated", true, "Loads an append-only file whose last command is incomplete.").effective(),
-            flag("skip-damaged-values", false, "Loads a file or a full sync without its damaged values, and an append-only file "
+            flag("skip-damaged-values", false, "Loads an RDB without its damaged values, and an append-only file "
                     + "without the writes that fail. The log names the keys.").effective().ofNode(),
             flag("aof-use-rdb-preamble", true, "Writes the base of the append-only file as an RDB instead of commands.")
                     .effective(),

@@ -37,7 +37,7 @@ interface ValueFormat {
 
     /** As the other method. A listpack that not all servers could read is written element by element. */
     default int rdbType(Encoding encoding, int version, MemorySegment bytes, long offset, long length) {
-        boolean listpack = encoding != Encoding.INTSET && encoding.hashtable() != encoding;
+        boolean listpack = encoding != Encoding.INTSET && encoding.isCompact();
         return rdbType(listpack && ListpackDialect.differFor(bytes, offset, length) ? encoding.hashtable() : encoding, version);
     }
 
