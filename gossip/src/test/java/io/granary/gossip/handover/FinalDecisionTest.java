@@ -14,9 +14,11 @@ import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A claim that a majority has stored is never taken back, and a claim that may still lose takes no writes. */
+@Tag("system")
 final class FinalDecisionTest extends GrantedSlots {
 
     @Test

@@ -13,9 +13,11 @@ import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hand-overs whose source or target is replaced between the grant and the answer. */
+@Tag("system")
 final class HandOverRecoveryTest extends GrantedSlots {
 
     private static boolean isWitness(Machine machine) {

@@ -135,6 +135,7 @@ final class NodesFileTest {
     }
 
     @Test
+    @Tag("system")
     void aFileWithAnyBitChangedIsNotBelievedOrMeansTheSame() {
         for (int at = 0; at < TEXT.length; at++) {
             for (int bit = 0; bit < 8; bit++) {

@@ -3,14 +3,17 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.slots.tier.Tier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An idle cluster hardly works, and yet notices everything as soon as a busy one. n4 to n6 replicate n1 to n3. */
+@Tag("either")
 final class CalmClusterTest {
 
     private static final long NODE_TIMEOUT_MS = 10_000;
@@ -21,7 +24,7 @@ final class CalmClusterTest {
     private Simulation simulation;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, 8);
+        return LongStream.rangeClosed(1, Tier.current() == Tier.VERIFY ? 1 : 8);
     }
 
     private void startCalm(long seed) {

@@ -64,6 +64,7 @@ final class ExclusionSimulationTest {
     /** The machine has the primary of one shard and a replica of another. So an election and an exclusion need the same two voters. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void allShardsGoOnWithinTheNodeTimeoutAndASecondWhenAMachineIsLost(long seed) {
         start(seed, 1 + (int) (seed % 2));
         cutOff(List.of(member(0, 0), member(1, 1)));
@@ -116,6 +117,7 @@ final class ExclusionSimulationTest {
     }
 
     @Test
+    @Tag("system")
     void anExcludedReplicaWaitsForItsSiblingIfThePrimaryHasLostItsData() {
         start(1, 2);
         SimulatedNode excluded = exclude(member(0, 1));

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Real elections with many seeds: which replica takes over, when, and with which data. */
 @Tag("seeded")
+@Tag("either")
 final class FailoverTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;

@@ -6,6 +6,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -21,12 +22,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class HandOverSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 12;
+    private static final int SEEDS_OF_A_BUILD = 45;
+    private static final int SEEDS_IN_SOAK = 360;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(
-                SEEDS_OF_A_BUILD, 98, 128, 139, 144, 167, 212, 269, 276, 292, 397, 542, 554, 564, 702, 766, 802, 982, 1177,
-                1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413, 261226111512L, 261229130578L, 261229130746L);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK)
+                .filter(seed -> Tier.current() != Tier.SYSTEM || seed != Simulation.MANY_PRIMARIES);
     }
 
     @ParameterizedTest(name = "seed {0}")

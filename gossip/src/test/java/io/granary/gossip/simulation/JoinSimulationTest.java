@@ -29,6 +29,7 @@ final class JoinSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void eachNodeThatJoinsIsKnownToAll(long seed) {
         Simulation simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
@@ -70,6 +71,7 @@ final class JoinSimulationTest {
     /** Each message of a node with the same epoch shows the collision again. It must not begin a question to all voters each time. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void primariesWithEqualEpochsPartWithFewMessages(long seed) {
         Simulation simulation = new Simulation(seed);
         simulation.start(7, 2000);

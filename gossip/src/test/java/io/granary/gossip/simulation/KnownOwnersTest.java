@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node that counts the answers of a majority knows the owners that this majority knows, in a cluster of any size. */
@@ -12,6 +13,7 @@ final class KnownOwnersTest extends OnQuorumCluster {
     private static final int MANY = Simulation.MANY_PRIMARIES;
 
     @Test
+    @Tag("system")
     void theSuccessorOfOneOfManyVotersKnowsAMoveThatWasHiddenFromIt() {
         start(MANY);
         separate(List.of(replica), nodes(2, 3));
@@ -24,6 +26,7 @@ final class KnownOwnersTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void oneOfManyPrimariesExcludesItsReplica() {
         start(MANY);
         excludeTheReplica();
@@ -34,6 +37,7 @@ final class KnownOwnersTest extends OnQuorumCluster {
     }
 
     @Test
+    @Tag("system")
     void oneOfManyPrimariesHasNoLeaseFromAMajorityOfFormerVoters() {
         start(MANY);
         for (int i = 0; i < 3; i++) {

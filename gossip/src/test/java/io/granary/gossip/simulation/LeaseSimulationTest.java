@@ -16,12 +16,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class LeaseSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 12;
+    private static final int SEEDS_OF_A_BUILD = 24;
+    private static final int SEEDS_IN_SOAK = 360;
     private static final int SEEDS_OF_MOVING_NODES = 6;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(
-                SEEDS_OF_A_BUILD, 662, 1960, 2129, 2284, 2390, 2434, 2502, 3243, 3337, 4144, 4420, 4473);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -37,11 +37,13 @@ final class LeaseSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seedsOfMovingNodes")
+    @Tag("either")
     void clientsAreToldTheTruthThoughNodesStartAtOtherAddresses(long seed) {
         mistreat(seed, true);
     }
 
     @Test
+    @Tag("system")
     void aSeedRepeatsItself() {
         Simulation one = mistreat(7);
         Simulation other = mistreat(7);

@@ -23,6 +23,7 @@ final class OverloadTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void peersRarelyConnectAnewAndTheClusterHealsAfterwards(long seed) {
         Simulation simulation = new Simulation(seed);
         simulation.start(1 + PEERS, NODE_TIMEOUT_MS);

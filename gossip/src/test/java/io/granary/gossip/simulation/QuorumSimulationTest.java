@@ -31,6 +31,7 @@ final class QuorumSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         Simulation simulation = new Simulation(seed);
         int replicas = 1 + simulation.random().nextInt(3);
@@ -62,6 +63,7 @@ final class QuorumSimulationTest {
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void oneProcessMayEndWhileAReplicaTakesOver(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
@@ -95,6 +97,7 @@ final class QuorumSimulationTest {
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void noShardStaysDownWhateverItHasLost(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));

@@ -21,6 +21,7 @@ final class SeededSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void aClusterThatWasMistreatedHeals(long seed) {
         mistreat(seed);
     }

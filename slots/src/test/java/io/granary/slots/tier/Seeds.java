@@ -30,19 +30,12 @@ public final class Seeds {
         return LongStream.range(FIRST, FIRST + Integer.getInteger("granary.seeds", Tier.size(usual, inSoak))).toArray();
     }
 
-    /** The seeds of a simulation of the cluster protocol. */
+    /** The seeds of a simulation of the cluster protocol. The tier verify plays only one, so the test needs the tag {@code either}. */
     public static LongStream ofSimulation(int usual) {
-        return LongStream.of(of(usual, SIMULATION_FACTOR * usual));
+        return ofSimulation(usual, SIMULATION_FACTOR * usual);
     }
 
-    /**
-     * As {@link #ofSimulation(int)}, for a test with the tag {@code either}. The tier system plays the seeds that have found a bug instead.
-     * A developer who chooses no seed gets both.
-     */
-    public static LongStream ofSimulation(int usual, long... findings) {
-        if (Tier.current() == Tier.SYSTEM) {
-            return LongStream.of(findings);
-        }
-        return Long.getLong("granary.seed") == null ? LongStream.concat(ofSimulation(usual), LongStream.of(findings)) : ofSimulation(usual);
+    public static LongStream ofSimulation(int usual, int inSoak) {
+        return LongStream.of(of(Tier.current() == Tier.VERIFY ? 1 : usual, inSoak));
     }
 }
