@@ -60,7 +60,12 @@ public final class Calm {
                 && !node.isFailing()
                 && !node.is(NodeFlag.HANDSHAKE)
                 && !node.meeting
-                && (node.pingSentMs == 0 || node.pingSentMs == state.nowMs);
+                && (node.pingSentMs == 0 || node.pingSentMs == state.nowMs && !mayCallTheRoll());
+    }
+
+    /** A rest right after a ping would delay the {@link RollCall} of a large cluster, and so its failovers. */
+    private boolean mayCallTheRoll() {
+        return state.size() > Pinging.SMALL && state.myself.isVoter();
     }
 
     /** How long no tick is needed; 0 if the cluster is not calm. */
