@@ -74,7 +74,7 @@ public record BusHeader(
      * @param answered the sequence number of the ping that this message answers, 0 if it answers none
      * @param pledgeMs how long the sender pledges not to vote against the receiver, counted from when the sender received the
      *     ping; 0 to {@link #PLEDGE_LIMIT_MS}
-     * @param standing whether the sender stands for election, or has been elected and cannot say so before that is on disk
+     * @param standing whether the sender stands for election, or has been elected or replaced and has not stored that yet
      * @param behind whether the sender is a primary that has lost data and waits for a replica to replace it
      * @param sure in a ping: the receiver must answer only when its present state is on disk; in the answer: this is so, and
      *     the sender agrees with all claims in the ping; in a request for votes: the candidate does not take over before its

@@ -129,7 +129,7 @@ public final class Lease {
         }
         nextMs = state.nowMs + state.size() / VOTERS_A_MS;
         answered = false;
-        seenChanges = state.changes();
+        seenChanges = state.failover.succeeded == null ? state.changes() : -1;
         long untilMs = untilMs();
         if (untilMs != toldMs) {
             toldMs = untilMs;
@@ -174,7 +174,8 @@ public final class Lease {
         if (!state.data.mayServe()) {
             return Long.MIN_VALUE;
         }
-        if (isContested()) {
+        // the only voter needs no pledge, so nothing else makes it wait until its election is on disk
+        if (isContested() || state.failover.succeeded != null) {
             return NO_PLEDGE_MS;
         }
         int size = 1;

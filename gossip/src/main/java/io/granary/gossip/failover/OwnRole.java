@@ -73,6 +73,9 @@ public final class OwnRole {
             forkedAt = handedOver ? state.failover.pausedOffset : forkOf(primary);
             state.data.primaryChanged();
         }
+        if (me.isPrimary()) {
+            state.failover.demotedFrom = state.out.nextGeneration();
+        }
         state.becomes(me, NodeFlag.REPLICA);
         state.attach(me, primary);
         if (state.data.isNewcomer()) {

@@ -14,6 +14,9 @@ import java.util.WeakHashMap;
  *
  * <p>A new voter does not know what its predecessor has pledged, or its own process before a restart. So it votes for no
  * candidate until such pledges are over.
+ *
+ * <p>A primary gets a pledge only when its claim is on this node's disk, in its present config epoch. Otherwise a crash could make all
+ * voters forget a successor that has acknowledged writes, and they would elect its predecessor anew ({@link Reelection}).
  */
 public final class Pledges {
 
@@ -30,11 +33,16 @@ public final class Pledges {
 
     private static final long PER_PRIMARY_LEAST_MS = 4;
 
+    /** The save that has the claim of a primary in a config epoch. */
+    private record SavedClaim(long epoch, long generation) {}
+
     private final ClusterState state;
     private final UnresolvedElections unresolved;
 
     /** Until when this node has pledged not to vote against each primary. */
     private final Map<Node, Long> untilMs = new WeakHashMap<>();
+
+    private final Map<Node, SavedClaim> claims = new WeakHashMap<>();
 
     /** The nodes that get no pledge, because a vote against them waits for the end of the last one. */
     private Set<Node> refused = Set.of();
@@ -67,13 +75,37 @@ public final class Pledges {
         }
     }
 
-    /**
-     * Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no pledge. The sender gets
-     * no pledge if a vote against it is already waiting, or if another node may own its slots. A sender that has paused its
-     * writes gets none either: it does not need one, and its successor would have to wait.
-     */
+    /** Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no pledge. */
     public int give(Node primary, BusHeader ping) {
-        boolean given = state.myself.isVoter()
+        if (!deserves(primary, ping) || !storeClaim(primary)) {
+            return 0;
+        }
+        long lengthMs = lengthMs(state);
+        untilMs.merge(primary, state.nowMs + lengthMs, Math::max);
+        return (int) lengthMs;
+    }
+
+    /** Whether only a running save keeps the sender of a ping from getting a pledge. */
+    public boolean awaitsSave(Node primary, BusHeader ping) {
+        return deserves(primary, ping) && !storeClaim(primary) && state.out.failure() == null;
+    }
+
+    /** Begins to save the claim of a primary if its epoch is new. Returns whether the claim is on disk. */
+    private boolean storeClaim(Node primary) {
+        SavedClaim claim = claims.get(primary);
+        if (claim == null || claim.epoch != primary.configEpoch) {
+            claim = new SavedClaim(primary.configEpoch, state.out.saveAll());
+            claims.put(primary, claim);
+        }
+        return state.out.isStored(claim.generation);
+    }
+
+    /**
+     * The sender of a ping gets no pledge if a vote against it is already waiting, or if another node may own its slots. A sender that has
+     * paused its writes gets none either: it does not need one, and its successor would have to wait.
+     */
+    private boolean deserves(Node primary, BusHeader ping) {
+        return state.myself.isVoter()
                 && ping.stamp() != null
                 && ping.isPrimary()
                 && primary.isVoter()
@@ -87,12 +119,6 @@ public final class Pledges {
                 && state.data.mayVote()
                 // the source cannot have heard of a claim that is not stored
                 && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unstored)));
-        if (!given) {
-            return 0;
-        }
-        long lengthMs = lengthMs(state);
-        untilMs.merge(primary, state.nowMs + lengthMs, Math::max);
-        return (int) lengthMs;
     }
 
     /** Refuses pledges to these nodes, and to no others, from now on. */

@@ -188,7 +188,12 @@ public final class HandOver {
             return "the slots are being claimed";
         }
         imports.forget(job);
-        state.out.afterSave(new Output.Answer(number, "OK", null));
+        Output.Answer ok = new Output.Answer(number, "OK", null);
+        if (state.out.failure() == null) {
+            state.out.afterSave(ok);
+        } else {
+            state.out.addLast(ok);
+        }
         return null;
     }
 

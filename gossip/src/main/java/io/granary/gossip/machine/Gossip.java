@@ -312,6 +312,7 @@ public final class Gossip {
         // The messages that waited for this save are older than the stored epoch, so they leave before it is told.
         state.out.saved(generation);
         epochs.saved(generation);
+        reception.saved();
     }
 
     private void saveFailed(Input.SaveFailed failed) {

@@ -324,7 +324,8 @@ final class Operators {
             return error(refusal);
         }
         if (moves.isKnown(request)) {
-            return KNOWN;
+            // The first request may still wait for its save. Only the claim of another node does not depend on this disk.
+            return request instanceof OperatorRequest.SetSlotNode set && state.node(set.owner()) != state.myself ? KNOWN : OK;
         }
         moves.apply(request);
         ignoredClaims.settled(request.slot());
@@ -338,6 +339,6 @@ final class Operators {
             }
             moves.fromPrimary(request);
         }
-        return state.out.failure() == null ? OK : new Outcome(null, state.out.saveError());
+        return OK;
     }
 }

@@ -32,7 +32,10 @@ import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +64,11 @@ final class Reception {
     private final RemoteGrants grants;
     private final Recall recall;
     private final OwnerComparison comparison;
+
+    /** The last ping of each primary whose pledge waits for a save. */
+    private final Map<Node, OpenPing> openPings = new LinkedHashMap<>();
+
+    private record OpenPing(Link link, BusMessage.Heartbeat ping) {}
 
     Reception(
             ClusterState state,
@@ -287,8 +295,30 @@ final class Reception {
         boolean informed = comparison.informAsker(link, sender, ping);
         if (sure && (informed || sender == state.myself.primary) && handOver.agrees(sender, ping.header())) {
             messages.confirmation(link, ping);
+            return;
+        }
+        int pledgeMs = informed ? safety.pledges().give(sender, ping.header()) : 0;
+        if (pledgeMs == 0 && informed && !sure && safety.pledges().awaitsSave(sender, ping.header())) {
+            // A primary counts one answer to a ping, and would ask again only with a later tick. So this pong does not name the ping.
+            openPings.put(sender, new OpenPing(link, ping));
+            messages.signOfLife(link, ping);
         } else {
-            messages.answer(link, sender, ping, informed ? safety.pledges().give(sender, ping.header()) : 0);
+            messages.answer(link, sender, ping, pledgeMs);
+        }
+    }
+
+    /** A save has ended. Answers the pings that have waited for it, as if they had arrived only now. */
+    void saved() {
+        for (Iterator<Map.Entry<Node, OpenPing>> each = openPings.entrySet().iterator(); each.hasNext(); ) {
+            Map.Entry<Node, OpenPing> entry = each.next();
+            Node sender = entry.getKey();
+            OpenPing open = entry.getValue();
+            if (sender.inbound != open.link) {
+                each.remove();
+            } else if (!safety.pledges().awaitsSave(sender, open.ping.header())) {
+                each.remove();
+                answer(open.link, sender, open.ping, false);
+            }
         }
     }
 

@@ -77,7 +77,8 @@ final class MessageHeaders {
 
     /** The data for other Granary nodes in the message that was numbered last. */
     BusHeader.Stamp stamp(long answered, int pledgeMs) {
-        boolean standing = state.failover.standing || state.failover.succeeded != null;
+        // a node that would be a primary again after a crash is no bystander
+        boolean standing = state.failover.standing || state.failover.succeeded != null || !state.out.isStored(state.failover.demotedFrom);
         boolean counted = state.data.replication().counted() != null;
         return new BusHeader.Stamp(
                 boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, counted, state.myself.historyEpoch,

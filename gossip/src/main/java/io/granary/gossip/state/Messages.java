@@ -129,7 +129,16 @@ public final class Messages {
         if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), pledgeMs));
         }
-        boolean gossips = asked == null
+        reply(link, header, ping);
+    }
+
+    /** As {@link #answer}, but the pong does not name the ping, so that the answer can still follow. */
+    public void signOfLife(Link link, BusMessage.Heartbeat ping) {
+        reply(link, headers.next(), ping);
+    }
+
+    private void reply(Link link, BusHeader header, BusMessage.Heartbeat ping) {
+        boolean gossips = ping.header().stamp() == null
                 || ping.describesSender()
                 || ping.gossip().stream().anyMatch(entry -> entry.contestedEpoch() == 0);
         heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofAnswer(ping, false));

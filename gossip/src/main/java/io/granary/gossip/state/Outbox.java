@@ -83,9 +83,10 @@ public final class Outbox {
         saveSoon = true;
     }
 
-    /** Saves at once what would be saved soon. */
-    void saveAll() {
+    /** Saves at once what would be saved soon. Returns the save after which all changes so far survive a power cut. */
+    public long saveAll() {
         saveNow |= saveSoon || written;
+        return saveNow ? nextGeneration() : generation;
     }
 
     /** The save that will hold what changes with this input. */
@@ -137,10 +138,14 @@ public final class Outbox {
         failure = reason;
         retryMs = nowMs + RETRY_MS;
         while (!held.isEmpty() && held.peek().generation <= failed) {
-            for (Waiting waiting : held.remove().outputs) {
-                if (waiting.output instanceof Output.Answer answer) {
-                    outputs.add(new Output.Answer(answer.number(), null, saveError()));
-                }
+            refuse(held.remove().outputs);
+        }
+    }
+
+    private void refuse(List<Waiting> waited) {
+        for (Waiting waiting : waited) {
+            if (waiting.output instanceof Output.Answer answer) {
+                outputs.add(new Output.Answer(answer.number(), null, saveError()));
             }
         }
     }
@@ -167,7 +172,9 @@ public final class Outbox {
         outputs.addAll(last);
         last.clear();
         if (!afterSave.isEmpty()) {
-            if (generation > savedGeneration && failure == null) {
+            if (failure != null) {
+                refuse(afterSave);
+            } else if (generation > savedGeneration) {
                 held.add(new Held(generation, afterSave));
             } else {
                 release(afterSave);

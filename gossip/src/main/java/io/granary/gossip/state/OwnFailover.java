@@ -14,6 +14,9 @@ public final class OwnFailover {
     /** The primary that this node has replaced, until that is on disk and other nodes may be told; null otherwise. */
     public @Nullable Node succeeded;
 
+    /** The save which says that this former primary is a replica. */
+    public long demotedFrom;
+
     /** The replica that is taking over in a manual failover and has asked this primary to pause its writes; null otherwise. */
     public @Nullable Node successor;
 

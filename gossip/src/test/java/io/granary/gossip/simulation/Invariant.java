@@ -1,10 +1,14 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Input;
 import io.granary.gossip.Output;
 
 /** A condition that holds after every event, whatever the network, the disks and the operators do. The class name states the condition. */
 interface Invariant {
+
+    /** The node is about to handle this input. */
+    default void gets(SimulatedNode node, Input input) {}
 
     /** The node is about to produce this output. */
     default void does(SimulatedNode node, Output output, long nowMs) {}

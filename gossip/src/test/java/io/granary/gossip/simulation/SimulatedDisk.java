@@ -1,6 +1,7 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.Output;
+import io.granary.gossip.nodesfile.NodesFile;
 import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 
@@ -51,6 +52,11 @@ final class SimulatedDisk {
         return durable == null ? null : durable.getBytes(StandardCharsets.UTF_8);
     }
 
+    /** As {@link #content()}, which must exist. */
+    NodesFile file() {
+        return ((NodesFile.Loaded) NodesFile.load(content(), null)).file();
+    }
+
     /** An operator replaces the file. */
     void content(String text) {
         durable = text;
@@ -88,8 +94,9 @@ final class SimulatedDisk {
     private void end() {
         Save save = writing;
         writing = null;
-        owed = full && isSynced(save);
-        if (!full && isSynced(save)) {
+        boolean synced = isSynced(save);
+        owed = full && synced;
+        if (!full && synced) {
             durable = save.text();
             written = null;
         } else if (!full) {

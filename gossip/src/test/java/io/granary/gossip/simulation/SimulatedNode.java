@@ -334,6 +334,7 @@ final class SimulatedNode implements Station {
     }
 
     private void process(Input input) {
+        simulation.gives(this, input);
         List<Output> outputs = machine.handle(clockMs(), input);
         for (Output output : outputs) {
             simulation.observe(this, output);

@@ -65,7 +65,10 @@ final class SimulatedReplication {
         saved = -1;
         life++;
         sessions++;
-        writes = durable ? writes : new ArrayList<>(writes.subList(0, kept));
+        if (!durable) {
+            writes = new ArrayList<>(writes.subList(0, kept));
+            beginHistory(ReplicationStatus.NO_EPOCH);
+        }
         following = null;
         paused = false;
         behind = false;
@@ -154,9 +157,9 @@ final class SimulatedReplication {
         behind = false;
     }
 
-    /** The node has begun to lead. Only durable data keep the epoch of their history here; the others are compared by offsets. */
+    /** The node has begun to lead. Only durable data keep the epoch of their history across a restart here. */
     void beginHistory(long epoch) {
-        historyEpoch = durable ? epoch : ReplicationStatus.NO_EPOCH;
+        historyEpoch = epoch;
         historyStart = writes.size();
     }
 
@@ -275,7 +278,7 @@ final class SimulatedReplication {
             counted = null;
         }
         if (writes.size() >= primary.replication().historyStart) {
-            historyEpoch = durable ? primary.replication().historyEpoch : ReplicationStatus.NO_EPOCH;
+            historyEpoch = primary.replication().historyEpoch;
         }
         linked = true;
         heardMs = timeline.nowMs();

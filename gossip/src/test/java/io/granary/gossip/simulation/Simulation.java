@@ -66,6 +66,7 @@ final class Simulation {
         invariants.add(new EpochsNeverFallBack());
         invariants.add(new OneVotePerEpoch(this));
         invariants.add(new FailNeedsAMajority());
+        invariants.add(new AnswersAreStored());
     }
 
     /** Adds an invariant that must hold from now on. */
@@ -220,7 +221,11 @@ final class Simulation {
         logListener = listener;
     }
 
-    // ---- the outputs of the nodes ----
+    // ---- the inputs and outputs of the nodes ----
+
+    void gives(SimulatedNode node, Input input) {
+        invariants.forEach(invariant -> invariant.gets(node, input));
+    }
 
     void observe(SimulatedNode node, Output output) {
         if (!(output instanceof Output.Publish)) {

@@ -164,7 +164,11 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         sibling.resume();
         await(() -> knowsOwner(simulation.node(SHARDS), OF_SOURCE, sibling));
         simulation.network().heal();
+        // the first successor gives up its claim as soon as it hears of the second one
+        simulation.nodes().forEach(node -> simulation.network().cut(node, successor));
         successor.resume();
+        await(() -> knowsOwner(sibling, MOVED, successor));
+        simulation.network().heal();
         simulation.run(4 * NODE_TIMEOUT_MS);
         replicasOf(target).forEach(SimulatedNode::resume);
 

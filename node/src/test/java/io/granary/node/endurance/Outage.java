@@ -11,8 +11,13 @@ import java.util.stream.IntStream;
  * @param first the nodes that fail at the moment
  * @param second the nodes that fail a little later, while the others have not replaced the first ones yet
  * @param late the nodes that return only when the others have had the time to replace them
+ * @param unsaved the nodes whose disks hang from the moment on. The failure comes a little later, and these nodes restart twice.
  */
-record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late) {
+record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late, List<DurableNode> unsaved) {
+
+    Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late) {
+        this(withoutPower, first, second, late, List.of());
+    }
 
     /**
      * The outages of each set of the parties of a protocol: one node, a shard, a machine with nodes of two shards, all but one. Then follow
@@ -29,6 +34,7 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
             List<DurableNode> others = nodes.stream().filter(node -> node != party).toList();
             outages.add(new Outage(true, others, List.of(), List.of()));
             outages.add(new Outage(true, List.of(party), others, List.of()));
+            parties.stream().filter(others::contains).forEach(late -> outages.add(beforeSaves(others, late)));
         }
         return outages.stream().distinct().toList();
     }
@@ -43,9 +49,15 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
                 new Outage(true, nodes, List.of(), nodes.subList(0, 1)));
     }
 
+    /** Only one of the nodes can store what they decide, and it returns late. The party that runs on may know nothing of the decision. */
+    private static Outage beforeSaves(List<DurableNode> nodes, DurableNode late) {
+        return new Outage(true, nodes, List.of(), List.of(late), nodes.stream().filter(node -> node != late).toList());
+    }
+
     @Override
     public String toString() {
-        return (withoutPower ? "power/" : "kill/") + names(first) + (second.isEmpty() ? "" : "-then-" + names(second))
+        String fault = !unsaved.isEmpty() ? "unsaved/" : withoutPower ? "power/" : "kill/";
+        return fault + names(first) + (second.isEmpty() ? "" : "-then-" + names(second))
                 + (late.isEmpty() ? "/together" : "/" + names(late) + "-late");
     }
 

@@ -16,6 +16,9 @@ final class Sweep {
     static final int NODE_TIMEOUT_MS = 1000;
 
     private static final int SECOND_FAILURE_MS = NODE_TIMEOUT_MS / 2;
+    /** Long enough for the answers that need no save. */
+    private static final int UNSAVED_MS = 50;
+    private static final int REELECTION_MS = 2000;
     private static final int DOWN_MS = 200;
     /** So a replica often has writes on its disk that its primary loses with its power. After a kill, the primary has more. */
     private static final int SYNC_MS_OF_PRIMARIES = 3;
@@ -87,6 +90,11 @@ final class Sweep {
 
     private void suffer(Outage outage) {
         operator.kill(false, () -> { });
+        if (!outage.unsaved().isEmpty()) {
+            outage.unsaved().forEach(node -> node.disk().hang(false));
+            Pause.ms(UNSAVED_MS);
+            writers.burst(2);
+        }
         DurableCluster.fail(outage.first(), outage.withoutPower());
         if (!outage.second().isEmpty()) {
             Pause.ms(SECOND_FAILURE_MS);
@@ -97,6 +105,9 @@ final class Sweep {
         Pause.ms(DOWN_MS);
         cluster.startAllBut(outage.late());
         writers.trickle();
+        if (!outage.unsaved().isEmpty()) {
+            restartAgain(outage);
+        }
         if (!outage.late().isEmpty()) {
             cluster.awaitAbsenceOf(outage.late());
             cluster.startAllBut(List.of());
@@ -107,5 +118,13 @@ final class Sweep {
             cluster.shortenReplicationTimeout();
         });
         steps.stream().filter(Step::repeated).forEach(step -> cluster.await(step.name, step.attempt));
+    }
+
+    /** A primary that has crashed waits for each node that might be its replica, unless its nodes file shows that node as failed. */
+    private void restartAgain(Outage outage) {
+        cluster.awaitAbsenceOf(outage.late());
+        DurableCluster.fail(outage.unsaved(), false);
+        cluster.startAllBut(outage.late());
+        Pause.ms(REELECTION_MS);
     }
 }
