@@ -135,6 +135,8 @@ class ProtocolSweepTest {
 
     private void repeatFullSync(Sweep sweep) throws IOException {
         cluster.await("the snapshot is not small", () -> p1.accepts("SET", "{b}large", "x".repeat(2000)));
+        // so the steps before and after each sync are different moments
+        r1.disk().syncMs(1);
         sweep.after(() -> LoadingReplicaTest.forceFullSync(p1))
                 .step("the full sync begins", () -> p1.ask("INFO", "stats").contains("sync_full:2"))
                 .step("R1 has the data", () -> r1.isInSync() && hasRewritten(r1))

@@ -6,6 +6,7 @@ import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.problem.Problems;
 import io.granary.node.problem.Reported;
+import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
@@ -13,6 +14,8 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Fault.Kind;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -153,6 +156,33 @@ class OperatorTest extends WithOperator {
             assertThat(fix.err()).containsPattern("may have more data.* del-node \\S+ " + site.servers().get(3).address());
             repair(site, clients, operator(site));
             clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    /** The operator restores the primary as with Redis, but the replica has later data. */
+    @Simulated
+    void aReplacedDataFileIsKeptAndNamed() throws IOException {
+        for (Setting setting : List.of(Setting.DEFAULT, Setting.APPEND_ONLY, Setting.PROMISE, Setting.PROMISE_ON_DISK)) {
+            try (Site site = formed(setting, 1, 1)) {
+                SimulatedServer primary = site.servers().getFirst();
+                String name = setting.hasAppendOnlyFile() ? "appendonlydir" : "dump.rdb";
+                Clients clients = new Clients(site);
+                clients.fill();
+                Site.call(primary.port(), "SAVE");
+                Path backup = Files.createDirectory(folders.resolve("backup-" + setting));
+                Folders.copy(primary.folder(), backup);
+                clients.work(true);
+                Pause.ms(NODE_TIMEOUT_MS);
+                site.servers().reversed().forEach(SimulatedServer::terminate);
+
+                Folders.delete(primary.folder().resolve(name));
+                Files.move(backup.resolve(name), primary.folder().resolve(name));
+                site.servers().forEach(site::revive);
+
+                repair(site, clients, operator(site));
+                assertThat(operator(site).ask("status").out().replaceAll("\\s+", " ")).contains(name + ".kept-", "To make it count");
+                clients.requireWrites(SlotSet.EMPTY);
+            }
         }
     }
 
