@@ -8,7 +8,7 @@ import com.google.re2j.PatternSyntaxException;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
-import io.granary.slots.command.RegexSize;
+import io.granary.slots.command.RegexLimits;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.PackedElement;
 import java.lang.foreign.MemorySegment;
@@ -137,7 +137,7 @@ interface TextCondition {
         if (hasBackReference(text)) {
             throw Errors.err("regular expression backreferences are not supported");
         }
-        RegexSize.check(text);
+        RegexLimits.check(text, ignoreCase);
         Pattern pattern;
         try {
             pattern = Pattern.compile(text, Pattern.DOTALL | (ignoreCase ? Pattern.CASE_INSENSITIVE : 0));

@@ -7,7 +7,7 @@ import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.JsonType;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
-import io.granary.slots.command.RegexSize;
+import io.granary.slots.command.RegexLimits;
 import io.granary.slots.memory.Layouts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -77,7 +77,7 @@ public final class PathSearch {
         private boolean isFound(String regex, String text) {
             Pattern known = pattern;
             if (known == null || !regex.equals(expression)) {
-                RegexSize.check(regex);
+                RegexLimits.check(regex, false);
                 try {
                     known = Pattern.compile(regex);
                 } catch (PatternSyntaxException _) {

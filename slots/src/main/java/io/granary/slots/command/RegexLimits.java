@@ -8,11 +8,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The size of a client's regular expression. RE2/J has no limit of its own. It writes each repetition out, so that
+ * Refuses the regular expressions with which RE2/J would stop a node. It has no limit of its own. It writes each repetition out, so that
  * <code>((a{1000}){1000}){1000}</code> would fill the heap. It also calls itself for each operator, which would fill the stack. This
  * class leaves all errors of syntax to RE2/J.
  */
-public final class RegexSize {
+public final class RegexLimits {
 
     private static final int SIZE_MAX = 100_000;
 
@@ -22,17 +22,27 @@ public final class RegexSize {
     /** The size of a class such as {@code \pL}, whose table takes kilobytes. The copies of a repetition share it. */
     private static final int UNICODE_TABLE = 100;
 
+    /** Old forms of Cyrillic letters. RE2/J 1.8 searches their other cases for ever, unless a range has all letters with cases. */
+    private static final int FIRST_ENDLESS = 0x1c80;
+    private static final int LAST_ENDLESS = 0x1c88;
+    private static final int LAST_WITH_CASES = 0x1044f;
+
+    /** In place of a character: a class such as {@code \d}, or a border such as {@code \b}. */
+    private static final int CLASS = -1;
+
     private static final int REPETITIONS_MAX = 1000;
     private static final Pattern REPETITION = Pattern.compile("\\{(0|[1-9]\\d{0,3})(,(0|[1-9]\\d{0,3})?)?}");
     private static final Pattern FLAGS = Pattern.compile("\\(\\?[imsU-]*+\\)");
     private static final Pattern NAMED_CLASS = Pattern.compile("\\[:\\^?[a-z]++:]");
     private static final Pattern UNICODE_CLASS = Pattern.compile("\\\\[pP](\\w|\\{\\^?\\w++})");
-    private static final Pattern CODE_POINT = Pattern.compile("\\\\x\\{\\w++}");
+    private static final Pattern CODE_POINT = Pattern.compile("\\\\(?:x\\{0*(\\p{XDigit}{1,6})}|x(\\p{XDigit}{2})|([0-7]{1,3}))");
+    private static final Pattern IGNORE_CASE = Pattern.compile("\\(\\?[msU]*+i");
 
     private final String text;
     private int at;
     private long size;
     private long tables;
+    private boolean hasEndlessLetter;
 
     /** The part of the size that a repetition at this position multiplies. */
     private long operand;
@@ -40,14 +50,18 @@ public final class RegexSize {
     /** The size before each open parenthesis. */
     private final Deque<Long> groups = new ArrayDeque<>();
 
-    private RegexSize(String text) {
+    private RegexLimits(String text) {
         this.text = text;
     }
 
-    /** Refuses an expression that is too large for RE2/J. */
-    public static void check(String text) {
-        if (text.length() > SIZE_MAX || !new RegexSize(text).fits()) {
+    /** Throws the error for the client if RE2/J must not get this expression. */
+    public static void check(String text, boolean ignoreCase) {
+        RegexLimits expression = new RegexLimits(text);
+        if (text.length() > SIZE_MAX || !expression.fits()) {
             throw Errors.err("a regular expression may have a size of " + SIZE_MAX + ", with its repetitions written out");
+        }
+        if (expression.hasEndlessLetter && (ignoreCase || IGNORE_CASE.matcher(text).find())) {
+            throw Errors.err("a regular expression that ignores case must not have U+1C80 to U+1C88, also not within a range");
         }
     }
 
@@ -64,7 +78,7 @@ public final class RegexSize {
                 case '[' -> characterClass();
                 case '\\' -> escape();
                 case '|', '.', '^', '$' -> add(OPERATOR);
-                default -> add(1);
+                default -> literal(text.charAt(at - 1));
             }
         }
         return size + tables <= SIZE_MAX;
@@ -73,6 +87,15 @@ public final class RegexSize {
     private void add(int next) {
         operand = next;
         size += next;
+    }
+
+    private void literal(int character) {
+        range(character, character);
+        add(1);
+    }
+
+    private void range(int first, int last) {
+        hasEndlessLetter |= first <= LAST_ENDLESS && last >= FIRST_ENDLESS && (first > 'A' || last < LAST_WITH_CASES);
     }
 
     private void grow(long more) {
@@ -104,36 +127,50 @@ public final class RegexSize {
 
     private void characterClass() {
         skip("^");
-        skip("]");
-        while (at < text.length() && !skip("]")) {
-            char next = text.charAt(at++);
-            if (next == '\\') {
-                skipEscaped();
-            } else if (next == '[') {
-                take(NAMED_CLASS);
-            }
+        for (int start = at; at < text.length() && (at == start || !skip("]")); ) {
+            int first = member();
+            boolean isRange = first != CLASS && at + 1 < text.length() && text.charAt(at + 1) != ']' && skip("-");
+            range(first, isRange ? member() : first);
         }
         add(OPERATOR);
     }
 
+    /** Reads a member of a class. Returns its character, or {@link #CLASS}. */
+    private int member() {
+        int next = text.codePointAt(at);
+        at += Character.charCount(next);
+        return next == '\\' ? escaped() : next == '[' && take(NAMED_CLASS) != null ? CLASS : next;
+    }
+
     private void escape() {
         if (skip("Q")) {
-            for (; at < text.length() && !skip("\\E"); at++) {
-                add(1);
+            while (at < text.length() && !skip("\\E")) {
+                literal(text.charAt(at++));
             }
+            return;
+        }
+        int character = escaped();
+        if (character == CLASS) {
+            add(OPERATOR);
         } else {
-            add(at < text.length() && Character.isLetter(text.charAt(at)) ? OPERATOR : 1);
-            skipEscaped();
+            literal(character);
         }
     }
 
-    /** Skips what follows a backslash. */
-    private void skipEscaped() {
+    /** Reads what follows a backslash. Returns its character, or {@link #CLASS}. */
+    private int escaped() {
         if (take(UNICODE_CLASS) != null) {
             tables += UNICODE_TABLE;
-        } else if (take(CODE_POINT) == null) {
-            at++;
+            return CLASS;
         }
+        MatchResult code = take(CODE_POINT);
+        if (code != null) {
+            String hexadecimal = code.group(1) != null ? code.group(1) : code.group(2);
+            return hexadecimal != null ? Integer.parseInt(hexadecimal, 16) : Integer.parseInt(code.group(3), 8);
+        }
+        char next = at < text.length() ? text.charAt(at++) : '\\';
+        int control = "atnvfr".indexOf(next);
+        return control >= 0 ? "\7\t\n\13\f\r".charAt(control) : next <= 'z' && Character.isLetter(next) ? CLASS : next;
     }
 
     private boolean skip(String expected) {
