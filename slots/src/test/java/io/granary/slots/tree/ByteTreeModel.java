@@ -2,16 +2,14 @@ package io.granary.slots.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Random;
 
 /** A {@link ByteTree} beside a text. */
 final class ByteTreeModel extends TreeModel {
 
     private static final int LONG_BYTES_MAX = 20_000;
+    private static final int NUMBERED_BYTES = 400;
 
     private final ByteTree tree;
     private final StringBuilder text = new StringBuilder();
@@ -83,6 +81,25 @@ final class ByteTreeModel extends TreeModel {
     }
 
     @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String added = numberedName(number).repeat(NUMBERED_BYTES).substring(0, NUMBERED_BYTES);
+        tree.insert((long) rank * NUMBERED_BYTES, bytes(added), 0, NUMBERED_BYTES);
+        text.insert(rank * NUMBERED_BYTES, added);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        remove(rank * NUMBERED_BYTES, NUMBERED_BYTES);
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return 5;
+    }
+
+    @Override
     void compare() {
         tree.open(slot, head);
         StringBuilder found = new StringBuilder();
@@ -93,10 +110,9 @@ final class ByteTreeModel extends TreeModel {
         assertThat(found.toString()).isEqualTo(text.toString());
         if (!text.isEmpty()) {
             int from = random.nextInt(text.length());
-            MemorySegment copy = bytes(text.toString());
-            copy.fill((byte) 1);
-            tree.read(from, copy, 0, text.length() - from);
-            assertThat(text(copy, 0, text.length() - from)).isEqualTo(text.substring(from));
+            int length = Math.min(text.length() - from, LONG_BYTES_MAX);
+            tree.read(from, scratch.fill((byte) 1), 0, length);
+            assertThat(text(scratch, 0, length)).isEqualTo(text.substring(from, from + length));
             assertThat(tree.memory().get(ValueLayout.JAVA_BYTE, tree.address(from))).isEqualTo((byte) text.charAt(from));
         }
         assertThat(tree.head().bytes()).isEqualTo(slot.bytes);
@@ -109,19 +125,18 @@ final class ByteTreeModel extends TreeModel {
 
     @Override
     Object copy() {
-        return text.toString().chars().boxed().toList();
+        return text.toString();
     }
 
     @Override
-    Object empty() {
-        return new ArrayList<Integer>();
+    StringBuilder empty() {
+        return new StringBuilder();
     }
 
     @Override
-    @SuppressWarnings("unchecked")
     void collect(Object into, long leaf, long elements) {
         tree.show(leaf);
         assertThat(tree.leafBytes()).isEqualTo(elements);
-        text(tree.memory(), tree.leafAddress(), tree.leafBytes()).chars().forEach(((List<Integer>) into)::add);
+        ((StringBuilder) into).append(text(tree.memory(), tree.leafAddress(), tree.leafBytes()));
     }
 }

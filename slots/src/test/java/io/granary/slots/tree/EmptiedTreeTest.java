@@ -42,6 +42,20 @@ class EmptiedTreeTest {
     }
 
     @Test
+    void theFieldsOfAHashWithASingleLeafExpire() {
+        try (TestSlot slot = new TestSlot(SMALL_REGION_BYTES)) {
+            FieldTree hash = new FieldTree(slot.memory, TreeKind.HASH, TreeModel::usualHash);
+            hash.create(slot);
+            for (int i = 1; i <= 3; i++) {
+                hash.put(text(i), 0, (int) text(i).byteSize(), text(i), 0, 1, i * 10_000L);
+            }
+            assertThat(hash.expire(10_000, 9, _ -> {})).isZero();
+            assertThat(hash.expire(20_001, 9, _ -> {})).isEqualTo(2);
+            assertThat(hash.deadlineMs()).isEqualTo(31_000);
+        }
+    }
+
+    @Test
     void aStreamThatHadNoMemoryForItsSecondLeafCanBeEmptied() {
         try (TestSlot slot = new TestSlot(SMALL_REGION_BYTES)) {
             IdTree stream = new IdTree(slot.memory, (_, _, _) -> 0);

@@ -27,7 +27,7 @@ final class FieldTreeModel extends TreeModel {
     private int scans;
 
     FieldTreeModel(TestSlot slot, Random random, TreeKind kind, FieldHash hash, int names) {
-        super(slot, random);
+        super(slot, random, hash);
         this.values = kind == TreeKind.HASH;
         this.names = names;
         this.tree = new FieldTree(slot.memory, kind, hash);
@@ -144,6 +144,26 @@ final class FieldTreeModel extends TreeModel {
         return values
                 ? new Field(text(entry.memory(), entry.valueOffset(), entry.valueLength()), entry.expiryMs())
                 : new Field("", entry.expiryMs());
+    }
+
+    @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String name = numberedName(number).repeat(7);
+        Field field = new Field(values ? "v" : "", number % 5 == 1 ? -1 : nowMs + random.nextInt(100_000_000));
+        assertThat(tree.put(bytes(name), 0, name.length(), bytes(field.value), 0, field.value.length(), field.expiryMs)).isTrue();
+        fields.put(name, field);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        remove(numberedName(number).repeat(7));
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return 4;
     }
 
     @Override

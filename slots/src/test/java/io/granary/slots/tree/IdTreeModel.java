@@ -6,6 +6,7 @@ import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -26,9 +27,10 @@ final class IdTreeModel extends TreeModel {
 
     /** By the four numbers of the key, as one text that has the same order. */
     private final TreeMap<String, String> groups = new TreeMap<>();
+    private final Map<Integer, Long> numberedLeaves = new TreeMap<>();
     private long lastMs = 10;
 
-    IdTreeModel(TestSlot slot, Random random, FieldHash hash) {
+    IdTreeModel(TestSlot slot, Random random) {
         super(slot, random);
         this.tree = new IdTree(slot.memory, hash);
         this.head = tree.create(slot);
@@ -51,7 +53,6 @@ final class IdTreeModel extends TreeModel {
         } else {
             find();
         }
-        assertThat(tree.size()).isEqualTo(leaves.values().stream().mapToLong(List::size).sum());
     }
 
     private void operateOnGroups(int dice, boolean growing) {
@@ -92,7 +93,7 @@ final class IdTreeModel extends TreeModel {
     }
 
     private static String key(int first, int second, long ms, long sequence) {
-        return "%d %010d %020d %d".formatted(first, second, ms, sequence);
+        return first + " " + HexFormat.of().toHexDigits(second) + " " + HexFormat.of().toHexDigits(ms) + " " + sequence;
     }
 
     private static String shown(KeyedTree tree) {
@@ -170,6 +171,35 @@ final class IdTreeModel extends TreeModel {
     }
 
     @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        // A stream grows only at its end, so only the tree below keeps the order of the numbers.
+        if (number % numberedPerLeaf() == 0) {
+            addLeaf();
+            numberedLeaves.put(number, lastMs);
+        }
+        String bytes = numberedName(number).repeat(13);
+        assertThat(tree.groups().put(1, 2, number, SEQUENCE, bytes(bytes), 0, bytes.length())).isTrue();
+        groups.put(key(1, 2, number, SEQUENCE), bytes);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        if (numberedLeaves.containsKey(number)) {
+            removeLeaf(numberedLeaves.remove(number));
+        }
+        assertThat(tree.groups().find(1, 2, number, SEQUENCE)).isTrue();
+        tree.groups().remove();
+        groups.remove(key(1, 2, number, SEQUENCE));
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return 4;
+    }
+
+    @Override
     void compare() {
         tree.open(slot, head);
         Map<Long, List<String>> found = new TreeMap<>();
@@ -180,6 +210,7 @@ final class IdTreeModel extends TreeModel {
             } while (tree.next());
         }
         assertThat(found).isEqualTo(leaves);
+        assertThat(tree.size()).isEqualTo(leaves.values().stream().mapToLong(List::size).sum());
         assertThat(IdTree.lastMs(tree.head())).isEqualTo(lastMs == 10 ? 0 : lastMs);
         List<String> entries = new ArrayList<>();
         for (boolean more = tree.groups().seek(0, 0, 0, 0); more; more = tree.groups().next()) {

@@ -100,6 +100,25 @@ final class IndexTreeModel extends TreeModel {
     }
 
     @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String string = numberedName(number).repeat(26);
+        assertThat(tree.put(number, bytes(string), 0, string.length())).isTrue();
+        strings.put(number ^ SHIFT, string);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        removeRange(number, number);
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return 5;
+    }
+
+    @Override
     void compare() {
         tree.open(slot, head);
         TreeMap<Long, String> found = new TreeMap<>();

@@ -104,6 +104,25 @@ final class PlaceTreeModel extends TreeModel {
     }
 
     @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String element = numberedName(number);
+        tree.insert(rank, bytes(element), 0, element.length());
+        list.add(rank, element);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        remove(rank, 1);
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return tree.leafEntriesMax;
+    }
+
+    @Override
     void compare() {
         tree.open(slot, head);
         List<String> found = new ArrayList<>();

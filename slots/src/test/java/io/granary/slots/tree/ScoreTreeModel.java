@@ -47,7 +47,7 @@ final class ScoreTreeModel extends TreeModel {
     private int addedTogetherMax;
 
     /** @param scores how many different ones there are */
-    ScoreTreeModel(TestSlot slot, Random random, FieldHash hash, int names, int scores) {
+    ScoreTreeModel(TestSlot slot, Random random, int names, int scores) {
         super(slot, random);
         this.names = names;
         this.scores = scores;
@@ -266,6 +266,33 @@ final class ScoreTreeModel extends TreeModel {
             assertThat(seen.containsAll(always)).isTrue();
             scans++;
         }
+    }
+
+    @Override
+    void addNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String name = numberedName(number);
+        // Short runs of equal scores, and one that is longer than an upper node.
+        int score = (number > 1_000 && number < 2_500 ? 1_000 : number) / 8;
+        Member member = new Member(name, score, nowMs + number / 2);
+        assertThat(tree.put(member.score, bytes(name), 0, name.length())).isTrue();
+        assertThat(tree.find(bytes(name), 0, name.length())).isTrue();
+        tree.setExpiry(member.expiryMs);
+        assertThat(tree.rank()).isEqualTo(rank);
+        replace(member);
+    }
+
+    @Override
+    void removeNumbered(int number, int rank) {
+        tree.open(slot, head);
+        String name = numberedName(number);
+        assertThat(tree.remove(bytes(name), 0, name.length())).isTrue();
+        forget(name);
+    }
+
+    @Override
+    int numberedPerLeaf() {
+        return CountedScores.LEAF_ENTRIES_MAX;
     }
 
     @Override

@@ -20,6 +20,11 @@ final class TestSlot implements CellOwner, AutoCloseable {
         this(regionBytes, MemoryOptions.TEST);
     }
 
+    /** As above, with a limit for the children of inner nodes. */
+    TestSlot(long regionBytes, int childrenMax) {
+        this(regionBytes, new MemoryOptions(false, true, childrenMax));
+    }
+
     TestSlot(long regionBytes, MemoryOptions options) {
         memory = NativeMemory.reserve(regionBytes, options);
         heap = new Heap(memory);
