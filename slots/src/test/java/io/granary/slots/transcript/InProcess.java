@@ -236,12 +236,18 @@ public final class InProcess implements Conversation {
 
     /** Sends a request that prepares data, and must succeed. This is faster than {@link #ask}, which first digests the keys. */
     public void prepare(String line) {
+        prepare(CommandLine.split(line));
+    }
+
+    /** As the other method. Returns the reply. */
+    public Frame prepare(List<byte[]> arguments) {
         preparing = true;
-        Frame answer = ask(line);
+        Frame answer = ask(arguments);
         preparing = false;
         if (answer.isError()) {
-            throw new AssertionError(line + ": " + answer.text());
+            throw new AssertionError(new String(arguments.getFirst(), StandardCharsets.UTF_8) + ": " + answer.text());
         }
+        return answer;
     }
 
     /** Sends a request as typed for redis-cli. */
