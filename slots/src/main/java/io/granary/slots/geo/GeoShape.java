@@ -17,9 +17,13 @@ sealed interface GeoShape {
     GeoPosition centre();
 
     /** The distance from the centre to the northern and southern edges. */
-    double halfHeightMeters();
+    default double halfHeightMeters() {
+        return radiusMeters();
+    }
 
-    double halfWidthMeters();
+    default double halfWidthMeters() {
+        return radiusMeters();
+    }
 
     /** The distance from the centre to the farthest position of the area. */
     double radiusMeters();
@@ -29,16 +33,6 @@ sealed interface GeoShape {
 
     /** All positions within a distance of the centre. */
     record Circle(GeoPosition centre, double radiusMeters) implements GeoShape {
-
-        @Override
-        public double halfHeightMeters() {
-            return radiusMeters;
-        }
-
-        @Override
-        public double halfWidthMeters() {
-            return radiusMeters;
-        }
 
         @Override
         public double metersIfInside(GeoPosition position) {
@@ -90,16 +84,6 @@ sealed interface GeoShape {
             DoubleSummaryStatistics longitudes = corners.stream().mapToDouble(GeoPosition::longitude).summaryStatistics();
             DoubleSummaryStatistics latitudes = corners.stream().mapToDouble(GeoPosition::latitude).summaryStatistics();
             return new Bounds(latitudes.getMax(), latitudes.getMin(), longitudes.getMax(), longitudes.getMin());
-        }
-
-        @Override
-        public double halfHeightMeters() {
-            return radiusMeters();
-        }
-
-        @Override
-        public double halfWidthMeters() {
-            return radiusMeters();
         }
 
         @Override
