@@ -43,6 +43,23 @@ final class HyperLogLogTest {
         return log;
     }
 
+    /** Only one of four billion elements gives a register a value that the sparse form cannot hold. */
+    @Test
+    void aSparseRegisterTakesEachValueAtEachLengthOfTheRunBeforeIt() {
+        for (int register : new int[] {0, 1, 63, 64, 65, 256, 257, Registers.COUNT - 1}) {
+            for (int value = 1; value < Registers.VALUES; value++) {
+                HyperLogLog log = HyperLogLog.empty(MemorySegment.ofArray(new byte[HyperLogLog.DENSE_BYTES]));
+                byte[] expected = new byte[Registers.COUNT];
+                expected[register] = (byte) value;
+
+                assertThat(log.raise(register, value, 3000)).isTrue();
+
+                assertThat(log.isDense()).isEqualTo(value > 32);
+                assertThat(HyperLogLog.registersOf(log.bytes(), 0, log.length())).isEqualTo(expected);
+            }
+        }
+    }
+
     @Test
     void aMergeOfPackedRegistersKeepsTheLargerOfAnyTwoValues() {
         for (int shift = 0; shift < Long.BYTES; shift++) {

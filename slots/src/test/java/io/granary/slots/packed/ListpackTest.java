@@ -54,4 +54,19 @@ class ListpackTest {
     private static MemorySegment bytes(String text) {
         return Layouts.nativeCopy(text.getBytes(StandardCharsets.US_ASCII));
     }
+
+    @Test
+    void theNumberOfElementsIsRightAlsoIfTheHeaderCannotHoldIt() {
+        for (int count = 65_534; count <= 65_536; count++) {
+            try (NativeBytes bytes = new NativeBytes()) {
+                ListpackBuilder builder = new ListpackBuilder(bytes);
+                for (int i = 0; i < count; i++) {
+                    builder.add(1);
+                }
+                builder.end();
+                assertThat(Listpack.isValid(bytes.segment(), 0, bytes.length())).isTrue();
+                assertThat(Listpack.count(bytes.segment(), 0)).isEqualTo(count);
+            }
+        }
+    }
 }

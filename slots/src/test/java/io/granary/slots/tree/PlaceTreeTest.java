@@ -7,10 +7,11 @@ import java.lang.foreign.MemorySegment;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The room in the leaves at the ends of a long list. */
+/** The leaves at the ends of a long list. */
 class PlaceTreeTest {
 
     private static final int SHORT_BYTES = 64;
@@ -32,6 +33,20 @@ class PlaceTreeTest {
 
     private void push(boolean left, int bytes) {
         tree.insert(left ? 0 : tree.size(), ZEROS, 0, bytes);
+    }
+
+    /** The last leaf is emptied and not removed. If a snapshot still owned it, this would need memory. */
+    @Test
+    void theRemovalOfAllElementsIsPreparedWithACopyOfTheLastLeaf() {
+        for (int i = 0; i < 3; i++) {
+            push(false, LONG_BYTES);
+        }
+        tree.head().cut();
+
+        tree.prepareRemoval(0, tree.size());
+
+        tree.seekLastLeaf();
+        assertThat(tree.isOwned(tree.leaf)).isTrue();
     }
 
     @ParameterizedTest
