@@ -97,8 +97,8 @@ public final class DocumentEditor {
                 continue;
             }
             long length = document.end(at) - document.first(at);
-            // The containers within this one may get long headers, too. The count fits if the length does: no element is empty.
-            if (length + more + (long) (depth - 1 - i) * WIDENING_BYTES > Form.SHORT_MAX) {
+            // If the contents fit, so does their count, and so do the contents of all containers within them.
+            if (length + more > Form.SHORT_MAX) {
                 widen(i, length, document.count(at));
                 moved += WIDENING_BYTES;
             }
