@@ -139,6 +139,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
             obsolete.confirmed();
             replicas.expectAfterPromotion();
             if (replication.lead(epoch, roles::isShutdown)) {
+                // a load may have outlasted the first expectation
+                replicas.expectAfterPromotion();
                 done.run();
             }
         });

@@ -46,6 +46,7 @@ public final class Dataset {
 
     private volatile boolean synced;
     private volatile boolean inFile;
+    private volatile boolean claimFailed;
     /**
      * The replication ID and offset of the file that this primary was started with. Null if there was no such file, or once this
      * node has become a replica or was elected anew.
@@ -135,6 +136,11 @@ public final class Dataset {
     /** Whether the only copy is a file that is being loaded. */
     boolean inFile() {
         return inFile;
+    }
+
+    /** Whether the node has claimed a file that it could not load, and has got no other copy since. */
+    boolean lostItsClaim() {
+        return claimFailed && !synced;
     }
 
     private void select(int database) {
@@ -288,6 +294,7 @@ public final class Dataset {
     }
 
     private void empty() {
+        claimFailed = inFile;
         synced = false;
         history.giveUp(ids.get());
         keyspace.replaceBy(keyspace.shadow(), clock.unixMs());

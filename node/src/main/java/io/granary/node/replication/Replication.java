@@ -443,7 +443,7 @@ public final class Replication implements AutoCloseable {
         return true;
     }
 
-    /** Returns false while the data are in a file. */
+    /** Returns false while the data are in a file, and if the voters may have counted on a file that could not be loaded. */
     private boolean tryToLead(long epoch) {
         keyspace.lockAll();
         try {
@@ -451,7 +451,7 @@ public final class Replication implements AutoCloseable {
                 if (!isReplica() || closed) {
                     return true;
                 }
-                if (dataset.inFile()) {
+                if (dataset.inFile() || epoch != ReplicationStatus.NO_EPOCH && dataset.lostItsClaim()) {
                     return false;
                 }
                 turnAway();

@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
@@ -86,10 +87,31 @@ class LoadingReplicaTest {
         primary.start();
         DurableCluster.awaitLogged("becomes a primary when it has loaded", 0);
 
-        Files.write(replica.folder().resolve("temp-sync-" + ProcessHandle.current().pid() + ".rdb"), new byte[0]);
+        emptyTheReceivedFile();
 
         DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
         assertThat(replica.view().myself().isPrimary()).isFalse();
+    }
+
+    @Simulated
+    void itDoesNotLeadIfTheLoadFailsBeforeTheVotesArrive() {
+        valueBytes = 20_000;
+        beginFirstLoad("--appendonly", "no", "--rdbcompression", "no", "--key-load-delay", "300000",
+                "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no", "--cluster-replica-validity-factor", "0");
+        cluster.p2.pauseWhile(() -> {
+            primary.kill();
+            assertThatNoException().isThrownBy(this::emptyTheReceivedFile);
+            cluster.await("the load has failed", () -> replica.ask("INFO", "persistence").contains("\nloading:0"));
+        });
+
+        DurableCluster.awaitLogged("Failover election won", 0);
+        Pause.ms(1000);
+        assertThat(replica.view().myself().isPrimary()).isFalse();
+        DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
+    }
+
+    private void emptyTheReceivedFile() throws IOException {
+        Files.write(replica.folder().resolve("temp-sync-" + ProcessHandle.current().pid() + ".rdb"), new byte[0]);
     }
 
     /** The primary has written its keys without a replication log. */
