@@ -62,6 +62,7 @@ final class ReplacedFiles implements ProblemSource {
             copy(file, copy);
         } catch (IOException reason) {
             log.warning(copy + " cannot be written: " + DiskReason.of(reason));
+            removePartial(copy);
             copy = null;
         }
         Kept found = new Kept(file, copy, loaded);
@@ -85,6 +86,18 @@ final class ReplacedFiles implements ProblemSource {
             }
         }
         disk.syncDirectory(Objects.requireNonNull(to.getParent()));
+    }
+
+    /** The node needs the room for its own files. */
+    private void removePartial(Path copy) {
+        try {
+            for (String name : disk.list(copy)) {
+                removePartial(copy.resolve(name));
+            }
+            disk.delete(copy);
+        } catch (IOException reason) {
+            log.warning(copy + " is incomplete, and cannot be deleted: " + DiskReason.of(reason));
+        }
     }
 
     /** The node never changes an RDB in its place, so a second name is as good as a copy. Not each file system allows one. */
