@@ -143,7 +143,8 @@ final class ShutdownSequence {
         if (wish.forced() || !(wish.signalled() || condition.replica()) || !appendOnlyFile.awaitsFirstBase()) {
             return true;
         }
-        log.notice("Writing initial AOF. The shutdown waits for it.");
+        log.notice("Writing initial AOF. The shutdown waits for it. After SHUTDOWN ABORT, SHUTDOWN FORCE ends the node without "
+                + "this file, and loses the data that no other node or snapshot has.");
         return holdUp(() -> !appendOnlyFile.awaitsFirstBase() || appendOnlyFile.rewritesKeepFailing());
     }
 

@@ -448,9 +448,9 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         return state.awaitsFirstBase();
     }
 
-    /** Whether several rewrites in a row have failed. */
+    /** Whether several rewrites in a row have failed, or none can begin because the folder cannot be opened. */
     public boolean rewritesKeepFailing() {
-        return schedule.keepsFailing();
+        return schedule.keepsFailing() || clock.nanos() - openNanos < 0;
     }
 
     /** Writes all changes so far to disk. Returns whether that has succeeded. Not for an event loop. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +59,16 @@ class FirstBaseShutdownTest {
         replica.disk().full(true);
 
         assertThatThrownBy(replica::terminate).hasMessageContaining("refuses to shut down");
+    }
+
+    @Simulated
+    void aNodeStaysUpIfItCannotOpenTheFolder() throws IOException {
+        assertThat(cluster.p1.accepts("CONFIG", "SET", "appendonly", "no")).isTrue();
+        Pause.ms(1000);
+        Files.writeString(cluster.p1.folder().resolve("appendonlydir/appendonly.aof.manifest"), "no manifest\n");
+        assertThat(cluster.p1.accepts("CONFIG", "SET", "appendonly", "yes")).isTrue();
+
+        assertThatThrownBy(cluster.p1::terminate).hasMessageContaining("refuses to shut down");
     }
 
     private void requireKeysAfterRestart() {
