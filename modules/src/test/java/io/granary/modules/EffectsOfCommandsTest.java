@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -767,6 +768,7 @@ class EffectsOfCommandsTest {
 
     /** A replica with a smaller heap, or of an older release, would refuse the path. */
     @Test
+    @Tag("system")
     void aChangeThatVisitsVeryManyValuesIsSentAsTheDocument() {
         node.record();
         effects("JSON.SET j $ [{\"a\":1}" + ",true".repeat(100_000) + "]");

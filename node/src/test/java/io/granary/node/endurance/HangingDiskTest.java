@@ -36,6 +36,7 @@ class HangingDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPrimaryHandsOverAfterANodeTimeout() throws IOException {
         start("always");
         primary.disk().hang(false);
@@ -44,6 +45,7 @@ class HangingDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPrimaryThatSyncsEachSecondHandsOver() throws IOException {
         start("everysec");
         primary.disk().hang(false);
@@ -71,6 +73,7 @@ class HangingDiskTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPrimaryGoesOnWithoutAReplicaWhoseDiskHangs() throws IOException {
         start("always");
         replica.disk().hang(true);

@@ -4,6 +4,7 @@ import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Swept;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Whichever nodes fail at whichever moment of a protocol: when they have returned, the cluster heals and has all acknowledged writes. P1 to
@@ -39,6 +40,7 @@ class ProtocolSweepTest {
 
     /** The target needs a new epoch. Clients must find each key also before the operator goes on. */
     @Swept(cases = 2)
+    @Tag("system")
     void moveKeyByKey() throws IOException {
         start();
         DurableNode r2 = cluster.newReplica("R2", cluster.p2);
@@ -67,6 +69,7 @@ class ProtocolSweepTest {
     }
 
     @Swept
+    @Tag("system")
     void plannedFailover() throws IOException {
         start();
         sweep(p1, r1, cluster.p2)
@@ -77,6 +80,7 @@ class ProtocolSweepTest {
 
     /** P3 is cut off with R1, so P2 is the only other voter that knows of the exclusion. */
     @Swept(cases = 2)
+    @Tag("system")
     void exclusion() throws IOException {
         start("--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
         sweep(p1, r1, cluster.p2)
@@ -92,6 +96,7 @@ class ProtocolSweepTest {
 
     /** P1 has asked the voters for a new epoch in vain, and reaches them again at the moment when R1 asks for their votes. */
     @Swept
+    @Tag("system")
     void exclusionAgainstElection() throws IOException {
         start("--cluster-replica-exclusion", "yes");
         sweep(p1, r1, cluster.p2)
@@ -108,6 +113,7 @@ class ProtocolSweepTest {
     }
 
     @Swept
+    @Tag("system")
     void fullSync() throws IOException {
         start();
         Sweep sweep = sweep(p1, r1);
@@ -154,6 +160,7 @@ class ProtocolSweepTest {
     }
 
     @Swept
+    @Tag("system")
     void addingAReplica() throws IOException {
         start();
         DurableNode added = cluster.newNode("N");
@@ -166,6 +173,7 @@ class ProtocolSweepTest {
 
     /** R1 brings files with the data of P1 into the shard of P2, where it is the only replica. */
     @Swept
+    @Tag("system")
     void changingTheShard() throws IOException {
         start();
         Sweep sweep = sweep(cluster.p2, r1);
@@ -177,6 +185,7 @@ class ProtocolSweepTest {
 
     /** Its first slot makes the new primary a voter. */
     @Swept
+    @Tag("system")
     void addingAPrimary() throws IOException {
         start();
         DurableNode added = cluster.newNode("N");
@@ -188,6 +197,7 @@ class ProtocolSweepTest {
 
     /** A primary that gives its last slot away becomes a replica, so this also removes a replica. */
     @Swept
+    @Tag("system")
     void removingANode() throws IOException {
         start();
         DurableNode removed = cluster.newMember("N");

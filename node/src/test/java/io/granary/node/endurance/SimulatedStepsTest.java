@@ -32,6 +32,7 @@ class SimulatedStepsTest {
 
     /** With the default settings, with files, and with a quorum; also while nodes join, leave and lose their disks. */
     @Simulated(seeds = 2)
+    @Tag("system")
     void aClusterKeepsItsPromisesInProduction(@TempDir Path folder) throws IOException {
         Plays.simulateProduction(folder);
         Situations.count();
@@ -76,6 +77,7 @@ class SimulatedStepsTest {
 
     /** Reads are linearizable only with the directive. */
     @Simulated
+    @Tag("system")
     void theRepliesOfAClusterAreLinearizable(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, random -> Features.histories(random.nextBoolean()));
     }

@@ -77,6 +77,7 @@ class LocalClusterTest {
     }
 
     @Test
+    @Tag("system")
     void aNodeThatIsStillEndingIsStartedAgain() throws IOException {
         LocalCluster one = LocalCluster.of(folder.resolve("one"), NodePorts.next(), 1);
         try {
