@@ -127,6 +127,7 @@ class ProtocolSweepTest {
 
     /** R1 has all acknowledged writes when it deletes its data to load a file. */
     @Swept
+    @Tag("system")
     void fullSyncThroughAFile() throws IOException {
         start(LoadingReplicaTest.throughAFile());
         repeatFullSync(sweep(p1, r1));
@@ -134,6 +135,7 @@ class ProtocolSweepTest {
 
     /** Without files, only one node of the shard may fail. */
     @Swept
+    @Tag("system")
     void fullSyncThroughAFileWithoutPersistence() throws IOException {
         start(LoadingReplicaTest.throughAFile("--appendonly", "no"));
         repeatFullSync(sweep(p1, r1).ofSingleNodes());
@@ -150,6 +152,7 @@ class ProtocolSweepTest {
     }
 
     @Swept
+    @Tag("system")
     void rewrite() throws IOException {
         start();
         sweep(p1, r1)
