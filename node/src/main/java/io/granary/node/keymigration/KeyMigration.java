@@ -109,10 +109,17 @@ final class KeyMigration {
         if (view == null) {
             return null;
         }
+        boolean tls = services.tls().forCluster();
         return view.nodes().stream()
                 .filter(node -> node.ip().equals(transfer.host()) || node.hostname().equals(transfer.host()))
-                .filter(node -> (services.tls().forCluster() ? node.tlsPort() : node.port()) == transfer.port())
-                .findFirst().orElse(null);
+                .filter(node -> (tls ? node.tlsPort() : node.port()) == transfer.port())
+                .findFirst().or(() -> view.nodes().stream().filter(node -> isToldAs(node, transfer, tls)).findFirst()).orElse(null);
+    }
+
+    /** Whether a transfer goes to the address that clients are told for a node. Programs that move slots know only this one. */
+    private static boolean isToldAs(NodeView node, Transfer transfer, boolean tls) {
+        return node.toldPort(tls) == transfer.port()
+                && List.of(node.toldIp(false), node.toldIp(true), node.hostname()).contains(transfer.host());
     }
 
     void run() throws TransferException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.NewerServer;
 import io.granary.slots.kit.RedisServer;
@@ -13,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code cluster-announce-client-*} in a cluster of Granary and Valkey. Nothing listens on the announced addresses. */
+/** {@code cluster-announce-client-*} in a cluster of Granary and Valkey. */
 @Tag("system")
 class ClientAddressTest {
 
@@ -74,6 +75,33 @@ class ClientAddressTest {
             for (Connection client : List.of(first, valkey.connection())) {
                 await().until(() -> client.ask("GET", "foo").text().equals("MOVED 12182 127.0.0.1:" + owner));
             }
+        }
+    }
+
+    /** Programs that move slots take the address for MIGRATE from CLUSTER NODES. */
+    @Test
+    void aKeyThatMovesToTheAnnouncedAddressWaitsForTheReplicaOfItsTarget() {
+        String[] directives = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no",
+            "--bind", "127.0.0.1", "127.0.0.4", IPV4, "127.0.0.4"};
+        try (TestNode first = TestNode.start(directives);
+                TestNode second = TestNode.start(directives);
+                TestNode third = TestNode.start(directives);
+                Connection source = Connection.raw(first);
+                Connection target = Connection.raw(second);
+                Connection replica = Connection.raw(third)) {
+            String port = Integer.toString(second.port());
+            source.ask("CLUSTER", "ADDSLOTSRANGE", "1", "16383");
+            target.ask("CLUSTER", "ADDSLOTS", "0");
+            source.ask("CLUSTER", "MEET", "127.0.0.1", port);
+            source.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(third.port()));
+            replica.ask("CLUSTER", "MEET", "127.0.0.1", port);
+            await().until(() -> replica.cli("CLUSTER", "REPLICATE", target.ask("CLUSTER", "MYID").text()).equals("OK"));
+            await().until(() -> source.cli("SET", "foo", "v").equals("OK") && target.cli("SET", "", "v").equals("OK"));
+            await().until(() -> source.cli("CLUSTER", "SLOTS").contains(replica.ask("CLUSTER", "MYID").text()));
+            target.ask("CLUSTER", "SETSLOT", "12182", "IMPORTING", source.ask("CLUSTER", "MYID").text());
+
+            assertThat(source.cli("MIGRATE", "127.0.0.4", port, "foo", "0", "10000")).isEqualTo("OK");
+            assertThat(target.ask("INFO", "commandstats").text()).contains("cmdstat_wait:");
         }
     }
 
