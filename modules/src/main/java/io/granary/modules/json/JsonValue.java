@@ -87,7 +87,7 @@ public final class JsonValue {
         Document document = document(call, record);
         Matches found;
         try {
-            found = PathSearch.all(document, path);
+            found = PathSearch.all(document, path, call.settings().streamed());
         } catch (RuntimeException fault) {
             // so far, the command has only read
             throw call.changes() > 0 || call.settings().streamed() ? fault
@@ -101,7 +101,7 @@ public final class JsonValue {
             put(call, keyArg, record, usual);
         }
         long changed = call.find(call.store(), keyArg);
-        return new Selection(changed, PathSearch.all(document(call, changed), path));
+        return new Selection(changed, PathSearch.all(document(call, changed), path, call.settings().streamed()));
     }
 
     private static void requireDocument(SlotCall call, long record) {

@@ -91,4 +91,21 @@ class SpoiledFilesTest {
         }
         assertThat(folder.resolve("appendonly.aof.1.base.aof.damaged")).hasBinaryContent(base.toByteArray());
     }
+
+    /** Release 0.4.0 had no limit for the size of a regular expression. */
+    @Test
+    void aStoredWriteBeyondTheLimitsOfClientsIsNoDamage() throws IOException {
+        String path = "$[?(@=~\"" + "[a-z]{1000}|".repeat(11) + "old\")]";
+        ByteArrayOutputStream writes = new ByteArrayOutputStream();
+        writes.write(RequestEncoder.encode("JSON.SET", "document", "$", "[\"old\",\"new\"]"));
+        writes.write(RequestEncoder.encode("JSON.DEL", "document", path));
+        Path files = Files.createDirectory(folder.resolve("appendonlydir"));
+        Files.write(files.resolve("appendonly.aof.1.base.aof"), writes.toByteArray());
+        Files.writeString(files.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.base.aof seq 1 type b\n");
+
+        try (TestNode node = start("--appendonly", "yes"); Connection client = node.connect()) {
+            assertThat(client.ask("JSON.GET", "document").text()).isEqualTo("[\"new\"]");
+            assertThat(client.cli("JSON.DEL", "document", path)).contains("a regular expression may have a size");
+        }
+    }
 }

@@ -62,6 +62,9 @@ public final class PathSearch {
 
         private int levels;
 
+        /** Whether a primary has already run this search. */
+        private boolean accepted;
+
         /** Whether a filter has selected a single value. */
         private boolean single;
 
@@ -77,7 +80,9 @@ public final class PathSearch {
         private boolean isFound(String regex, String text) {
             Pattern known = pattern;
             if (known == null || !regex.equals(expression)) {
-                RegexLimits.check(regex, false);
+                if (!accepted) {
+                    RegexLimits.check(regex, false);
+                }
                 try {
                     known = Pattern.compile(regex);
                 } catch (PatternSyntaxException _) {
@@ -100,7 +105,17 @@ public final class PathSearch {
 
     /** Finds all values. */
     public static Matches all(Document document, JsonPath path) {
+        return all(document, path, false);
+    }
+
+    /**
+     * Finds all values for a write.
+     *
+     * @param accepted whether a primary has already made the write. Up to 0.4.0, it had no limits for levels and regular expressions
+     */
+    public static Matches all(Document document, JsonPath path, boolean accepted) {
         Shared shared = new Shared();
+        shared.accepted = accepted;
         Matches found = new PathSearch(document, path.steps(), Integer.MAX_VALUE, shared).from(0);
         found.differFromOldReleases(shared.single || shared.longText || shared.visits > VISITS_OF_ANY_NODE);
         return found;
@@ -153,7 +168,7 @@ public final class PathSearch {
         if (++shared.visits > VISITS_MAX) {
             throw TOO_MANY_VISITS;
         }
-        if (++shared.levels > LEVELS_MAX) {
+        if (++shared.levels > LEVELS_MAX && !shared.accepted) {
             throw new CommandException("ERR a path and its filters may descend " + LEVELS_MAX + " levels together");
         }
         apply(step, start, at);
