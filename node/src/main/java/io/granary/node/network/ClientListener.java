@@ -232,15 +232,22 @@ public final class ClientListener implements AutoCloseable {
         try {
             Files.deleteIfExists(path);
             unixSockets.add(listenUnix(type, new DomainSocketAddress(path.toString())));
-            applyUnixGroup();
+            applyUnixGroupOrWarn();
             int mode = unixSocketMode.intValue();
             if (mode != 0) {
                 Files.setPosixFilePermissions(path, permissions(mode));
             }
         } catch (IOException e) {
             throw new StartFailure("Failed opening Unix socket: " + path + ": " + DiskReason.of(e));
+        }
+    }
+
+    /** Releases up to 0.4.0 have started with any group, so their configurations must still do. */
+    private void applyUnixGroupOrWarn() {
+        try {
+            applyUnixGroup();
         } catch (BadValueException e) {
-            throw new StartFailure("Failed opening Unix socket: " + path + ": " + e.getMessage());
+            log.warning("unixsocketgroup is not set on " + unixPath + ": " + e.getMessage());
         }
     }
 

@@ -1,7 +1,6 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
@@ -88,8 +87,9 @@ class SystemDirectivesTest {
             assertThat(client.cli("CONFIG", "SET", "unixsocketgroup", "unknown")).contains("there is no group unknown");
             assertThat(Files.getAttribute(socket, "posix:group")).hasToString("bin");
         }
-        assertThatThrownBy(() -> TestNode.start("--unixsocket", socket.toString(), "--unixsocketgroup", "unknown").close())
-                .hasStackTraceContaining("there is no group unknown");
+        try (TestNode node = TestNode.start("--unixsocket", socket.toString(), "--unixsocketgroup", "unknown")) {
+            assertThat(node.log()).contains("there is no group unknown");
+        }
     }
 
     @Test
