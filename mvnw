@@ -11,6 +11,8 @@ export JAVA25_HOME JAVA_HOME="$JAVA25_HOME"
 export MAVEN_OPTS="--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-} -Xms1g -Xmn700m -Xmx3g"
 . "$root/bin/launcher.sh"
 drop_collectors
+# Some tests have file names beyond ASCII, which Java refuses in the locale POSIX.
+choose_locale
 
 say() { echo "mvnw: $*" >&2; }
 
