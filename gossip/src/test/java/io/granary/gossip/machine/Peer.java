@@ -95,15 +95,16 @@ public final class Peer {
             }
         }
 
-        private long accept() {
+        private long accept(String from) {
             lastInbound--;
-            give(new Input.Accepted(lastInbound, "10.0.0.9", "10.0.0.5"));
+            give(new Input.Accepted(lastInbound, from, "10.0.0.5"));
             return lastInbound;
         }
     }
 
     final Subject subject;
     public final NodeId id;
+    private final String ip;
     public final int busPort;
     public long currentEpoch;
     public long configEpoch;
@@ -132,9 +133,10 @@ public final class Peer {
     private Peer(Subject subject, NodeId id, int port) {
         this.subject = subject;
         this.id = id;
+        this.ip = "10.0.0.9";
         this.busPort = port + 10000;
         subject.outputs.clear();
-        subject.give(new Input.Asked(99, new OperatorRequest.Meet("10.0.0.9", port, busPort)));
+        subject.give(new Input.Asked(99, new OperatorRequest.Meet(ip, port, busPort)));
         for (Output output : List.copyOf(subject.outputs)) {
             if (output instanceof Output.Connect connect && connect.busPort() == busPort) {
                 ourLink = connect.link();
@@ -142,20 +144,22 @@ public final class Peer {
         }
         subject.give(new Input.LinkUp(ourLink, "10.0.0.5"));
         say(ourLink, MessageType.PONG);
-        link = subject.accept();
+        link = subject.accept(ip);
     }
 
-    /** A peer that is already in the subject's nodes file. It has no connections yet. */
+    /** A peer that is already in the subject's nodes file, at the address that it has there, or else a stranger. */
     public Peer(Subject subject, NodeId id) {
         this.subject = subject;
         this.id = id;
-        this.busPort = 1;
-        this.link = subject.accept();
+        NodeView known = subject.view.node(id);
+        this.ip = known == null ? "10.0.0.9" : known.ip();
+        this.busPort = known == null ? 1 : known.busPort();
+        this.link = subject.accept(ip);
     }
 
     /** The peer restarts, perhaps as another program. */
     public void startAgain() {
-        link = subject.accept();
+        link = subject.accept(ip);
     }
 
     public BusHeader header() {
@@ -187,7 +191,7 @@ public final class Peer {
     }
 
     public void reconnect() {
-        link = subject.accept();
+        link = subject.accept(ip);
     }
 
     public NodeView seen() {
