@@ -9,7 +9,9 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.slots.kit.Connection;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 
+@Tag("system")
 class SnapshotBeyondMemoryTest {
 
     @Simulated

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The links of a vector set after random changes. */
+@Tag("system")
 class VectorGraphTest {
 
     private static final int CHANGES = 1500;

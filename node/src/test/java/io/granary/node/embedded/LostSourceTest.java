@@ -96,6 +96,7 @@ final class LostSourceTest {
 
     /** A target of an earlier release does not notice a connection that closes just before it answers. */
     @Simulated
+    @Tag("system")
     void aCancelledExportTakesTheAnswerOfItsTarget() {
         target.ask("CLIENT", "PAUSE", "60000", "WRITE");
         String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", "2", "2").text();

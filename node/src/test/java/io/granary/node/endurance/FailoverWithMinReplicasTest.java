@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 
 /** With {@code min-replicas-to-write 1}, both nodes of a failover have no replica for a moment. */
 class FailoverWithMinReplicasTest {
@@ -20,6 +21,7 @@ class FailoverWithMinReplicasTest {
     private final Set<String> replies = new ConcurrentSkipListSet<>();
 
     @Simulated
+    @Tag("system")
     void aPlannedFailoverRefusesNoWrite() {
         try (DurableCluster cluster = new DurableCluster(3000, "--min-replicas-to-write", "1", "--appendonly", "no")) {
             List<DurableNode> shard = List.of(cluster.newReplica("R1", cluster.p1), cluster.p1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RoundedMathTest {
@@ -13,6 +14,7 @@ class RoundedMathTest {
 
     /** The sines stand for distances from a centimetre to half the globe. */
     @Test
+    @Tag("system")
     void theArcSineIsTheNearestDouble() {
         for (double sine = 1e-9; sine < 1; sine *= 1.01) {
             double angle = RoundedMath.asin(sine);

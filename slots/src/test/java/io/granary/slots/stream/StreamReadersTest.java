@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Groups that read the same stream at different places, while entries are added and deleted. */
+@Tag("system")
 class StreamReadersTest {
 
     private static final int STEPS = 3000;

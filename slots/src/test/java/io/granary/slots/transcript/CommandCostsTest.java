@@ -118,6 +118,7 @@ class CommandCostsTest {
 
     @ParameterizedTest
     @CsvSource({"3000, 2, m#", "2, 3000, m#", "3000, 4000, #", "300, 700, m#", "100, 20, #", "700, 900, a-longer-member-#"})
+    @Tag("system")
     void theAlgebraOfSetsKeepsItsSourcesAndLeavesNothing(int first, int second, String format) {
         server.ask("SADD a" + numbers(first, " " + format));
         server.ask("SADD b" + numbers(second, " " + format + "0"));

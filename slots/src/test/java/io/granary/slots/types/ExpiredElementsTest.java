@@ -84,6 +84,7 @@ class ExpiredElementsTest {
 
     /** Whatever brings a hash to its key, its expired fields go without a command. */
     @Test
+    @Tag("system")
     void fieldsExpireWhereverTheirHashHasCome() {
         try (InProcess server = new InProcess(false, nowMs)) {
             ExpiredElements fields = fieldsOf(server);

@@ -79,6 +79,7 @@ final class MisplacedKeysTest {
     }
 
     @Test
+    @Tag("system")
     void anAppendOnlyFileGivesWhatClientsCouldRead() throws IOException {
         String misplacing = "GEORADIUS {store}g 1 1 1 km STOREDIST store store ";
         appendOnlyFile(rdb("{06S}=real list:misplaced lock:misplaced hash:misplaced") + requests("SET b real", "ZADD b 1 misplaced"),

@@ -184,6 +184,7 @@ class LocalClusterTest {
     }
 
     @Test
+    @Tag("system")
     void anErrorOfTheNodeArrivesInItsOwnWords() throws IOException {
         LocalCluster one = LocalCluster.of(folder.resolve("one"), cluster.addresses().getFirst().port(), 1);
         one.start(launcher, Deadline.inSeconds(60));

@@ -74,6 +74,7 @@ class DamagedBackupTest {
     }
 
     @Test
+    @Tag("system")
     void theSoundFilesCanBeRestoredWithoutADamagedOne() throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder)) {
