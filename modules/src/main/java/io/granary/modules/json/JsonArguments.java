@@ -20,8 +20,9 @@ final class JsonArguments implements AutoCloseable {
     JsonArguments(SlotCall call, int first, int end) {
         bytes = call.buffer(BUFFER);
         builder = new DocumentBuilder(bytes);
+        boolean stored = call.settings().streamed();
         for (int i = first; i < end; i++) {
-            TextParser.parse(call.request().bytes(), call.request().offset(i), call.request().length(i), builder);
+            TextParser.parse(call.request().bytes(), call.request().offset(i), call.request().length(i), stored, builder);
         }
     }
 

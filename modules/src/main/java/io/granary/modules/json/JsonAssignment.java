@@ -110,7 +110,7 @@ final class JsonAssignment {
                 || document.member(matches.value(0), last) >= 0) {
             return false;
         }
-        // No file with such a name can be loaded. Earlier releases have accepted and replicated it.
+        // Other servers load no file with such a name. Earlier releases have accepted and replicated it.
         if (!call.settings().streamed() && !DocumentBuilder.isText(MemorySegment.ofArray(last), 0, last.length)) {
             throw NOT_UTF_8;
         }

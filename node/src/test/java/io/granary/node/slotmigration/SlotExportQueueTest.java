@@ -211,7 +211,7 @@ class SlotExportQueueTest {
             byte[] name = bytes("document " + numbers);
             MemorySegment key = nativeBytes(name);
             try (NativeBytes document = new NativeBytes()) {
-                TextParser.parse(nativeBytes(bytes(text)), 0, text.length(), new DocumentBuilder(document));
+                TextParser.parse(nativeBytes(bytes(text)), 0, text.length(), false, new DocumentBuilder(document));
                 DataTypes.KINDS.insert(source.store(0, Slot.of(name)), key, 0, name.length, source.hash(key, 0, name.length),
                         document.segment(), 0, document.length(), Encoding.RAW.kind(ValueType.JSON), -1);
             }

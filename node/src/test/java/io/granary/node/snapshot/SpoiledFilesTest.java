@@ -108,4 +108,31 @@ class SpoiledFilesTest {
             assertThat(client.cli("JSON.DEL", "document", path)).contains("a regular expression may have a size");
         }
     }
+
+    /** Release 0.4.0 took the name of a new member from the path, without a check. */
+    @Test
+    void aStoredNameThatIsNotUtf8IsNoDamage() throws IOException {
+        String small = "{\"\u00ff\":1}";
+        String large = "{\"\\n\u00c3\":\"" + "v".repeat(20_000) + "\"}";
+        StringBuilder writes = new StringBuilder();
+        for (String line : List.of("JSON.SET small $ {}", "JSON.SET small $[\"\u00ff\"] 1", "JSON.SET large $ " + large)) {
+            writes.append("*4\r\n");
+            Stream.of(line.split(" ")).forEach(word -> writes.append("$" + word.length() + "\r\n" + word + "\r\n"));
+        }
+        Path files = Files.createDirectory(folder.resolve("appendonlydir"));
+        Files.writeString(files.resolve("appendonly.aof.1.base.aof"), writes, StandardCharsets.ISO_8859_1);
+        Files.writeString(files.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.base.aof seq 1 type b\n");
+        try (TestNode node = start("--appendonly", "yes"); Connection client = node.connect()) {
+            assertThat(ask(client, "SAVE")).isEqualTo("OK");
+        }
+
+        try (TestNode node = start(); Connection client = node.connect()) {
+            assertThat(client.ask("JSON.GET", "small").text()).isEqualTo(small);
+            assertThat(client.ask("JSON.GET", "large").text()).isEqualTo(large);
+            assertThat(client.cli("RESTORE", "moved", "0", client.ask("DUMP", "small").text())).isEqualTo("OK");
+            assertThat(ask(client, "JSON.SET new $ " + small)).contains("Couldn't parse as UTF-8 string");
+            assertThat(ask(client, "JSON.SET small $[\"\u00fe\"] 1")).contains("Couldn't parse as UTF-8 string");
+            assertThat(ask(client, "JSON.DEL small $[\"\u00ff\"]")).isEqualTo("(integer) 1");
+        }
+    }
 }

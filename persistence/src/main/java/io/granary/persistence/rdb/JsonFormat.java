@@ -160,7 +160,7 @@ final class JsonFormat implements ModuleFormat {
     private static void text(RdbInput in, NativeBytes string, DocumentBuilder document) throws IOException {
         ModuleData.string(in, string);
         try {
-            TextParser.parse(string.segment(), 0, string.length(), document);
+            TextParser.parse(string.segment(), 0, string.length(), true, document);
         } catch (CommandException e) {
             throw ModuleData.damage("a JSON document is damaged: " + e.text(), in);
         }

@@ -130,7 +130,7 @@ public final class DocumentBuilder {
         out.resize(at + bytes);
     }
 
-    /** Adds a string, or the name of a member. The bytes are valid UTF-8. */
+    /** Adds a string, or the name of a member. Only a stored name may be other bytes than UTF-8. */
     public void string(MemorySegment bytes, long offset, int length) {
         if (length <= Form.SHORT_STRING_BYTES_MAX) {
             form(Form.SHORT_STRING + length);

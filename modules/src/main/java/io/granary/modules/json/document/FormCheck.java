@@ -2,7 +2,7 @@ package io.granary.modules.json.document;
 
 /**
  * Checks the binary form of a document that another node has sent. In a valid document, no length points outside of its
- * container, and all strings are UTF-8.
+ * container, and all strings are UTF-8. The names of members may be any bytes: see {@link TextParser#parse}.
  */
 public final class FormCheck {
 
@@ -53,11 +53,10 @@ public final class FormCheck {
     private boolean members(long at, long end, int depth) {
         long count = 0;
         for (long next = document.first(at); next < end; count++) {
-            long value = value(next, end, depth);
-            if (value < 0 || document.type(next) != JsonType.STRING) {
+            if (!document.isWithin(next, end) || document.type(next) != JsonType.STRING) {
                 return false;
             }
-            next = value(value, end, depth);
+            next = value(document.end(next), end, depth);
             if (next < 0) {
                 return false;
             }

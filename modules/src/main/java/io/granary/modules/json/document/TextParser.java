@@ -22,6 +22,7 @@ public final class TextParser {
     private static final int HEX_DIGITS = 4;
 
     private final DocumentBuilder out;
+    private final boolean stored;
     private MemorySegment text = MemorySegment.NULL;
     private long start;
     private long at;
@@ -30,17 +31,20 @@ public final class TextParser {
     /** The last string with an escape. */
     private @Nullable NativeBytes unescaped;
 
-    private TextParser(DocumentBuilder out) {
+    private TextParser(DocumentBuilder out, boolean stored) {
         this.out = out;
+        this.stored = stored;
     }
 
     /**
      * Adds the value in a text to a document.
      *
+     * @param stored whether the text is of a stored document. Its names may be any bytes, because releases up to 0.4.0 took such names
+     *     from paths
      * @throws CommandException if the text is not exactly one JSON value
      */
-    public static void parse(MemorySegment text, long offset, long length, DocumentBuilder out) {
-        TextParser parser = new TextParser(out);
+    public static void parse(MemorySegment text, long offset, long length, boolean stored, DocumentBuilder out) {
+        TextParser parser = new TextParser(out, stored);
         parser.text = text;
         parser.start = offset;
         parser.at = length >= MARK.length && isMark(text, offset) ? offset + MARK.length : offset;
@@ -350,16 +354,16 @@ public final class TextParser {
                 escapedString(first, isName);
                 return;
             }
-            at = plainCharacter(next);
+            at = plainCharacter(next, isName);
         }
     }
 
-    private long plainCharacter(int next) {
+    private long plainCharacter(int next, boolean isName) {
         if (next >= 0 && next < ' ') {
             at++;
             throw error("control character (\\u0000-\\u001F) found while parsing a string");
         }
-        return next >= 0 ? at + 1 : afterCharacter(at);
+        return next >= 0 || (stored && isName) ? at + 1 : afterCharacter(at);
     }
 
     private void add(MemorySegment memory, long offset, long length, boolean isName) {
@@ -395,7 +399,7 @@ public final class TextParser {
                 escape(buffer);
                 plain = at;
             } else {
-                at = plainCharacter(next);
+                at = plainCharacter(next, isName);
             }
         }
     }

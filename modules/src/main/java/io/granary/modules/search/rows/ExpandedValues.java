@@ -20,7 +20,8 @@ public final class ExpandedValues {
             case Value.Number(double number) -> reply.dbl(number);
             case Value.Json(String text, Value _) -> {
                 try (NativeBytes parsed = new NativeBytes(); Arena arena = Arena.ofConfined()) {
-                    TextParser.parse(arena.allocateFrom(text, StandardCharsets.ISO_8859_1), 0, text.length(), new DocumentBuilder(parsed));
+                    TextParser.parse(arena.allocateFrom(text, StandardCharsets.ISO_8859_1), 0, text.length(), true,
+                            new DocumentBuilder(parsed));
                     JsonReply.expanded(reply, new Document().at(parsed), 0);
                 }
             }
