@@ -1,6 +1,5 @@
 package io.granary.node.keymigration;
 
-import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
@@ -63,8 +62,8 @@ final class KeyMigration {
     private final Transfer transfer;
     private final String name;
     private final Keyspace keyspace;
-    private final int targetReplicas;
     private TargetConnection target;
+    private int targetReplicas;
     private boolean mayReconnect = true;
     private boolean removedSome;
     /** Few values depend on it, so the target is asked only for the first of them. */
@@ -88,7 +87,6 @@ final class KeyMigration {
         this.transfer = transfer;
         this.name = name;
         keyspace = services.keyspace();
-        targetReplicas = transfer.copy() ? 0 : replicasOfTarget();
         TargetConnection kept = connections.take(transfer.host(), transfer.port());
         target = kept != null ? kept : connect();
     }
@@ -97,29 +95,10 @@ final class KeyMigration {
      * How many replicas of the target are reachable and have completed their first sync; 0 if the target is not a node of this
      * cluster.
      */
-    private int replicasOfTarget() {
-        NodeView node = target(services, transfer);
+    private int replicasOfTarget() throws TransferException {
+        NodeView node = TargetFacts.member(services, transfer, target);
         return node == null ? 0 : (int) services.view().get().replicasOf(node.id()).stream()
                 .filter(each -> !each.is(NodeFlag.FAIL) && !each.is(NodeFlag.PFAIL) && each.offset() > 0).count();
-    }
-
-    /** The node of this cluster to which a transfer goes; null if it goes to another server. */
-    static @Nullable NodeView target(TransferServices services, Transfer transfer) {
-        ClusterView view = services.view().get();
-        if (view == null) {
-            return null;
-        }
-        boolean tls = services.tls().forCluster();
-        return view.nodes().stream()
-                .filter(node -> node.ip().equals(transfer.host()) || node.hostname().equals(transfer.host()))
-                .filter(node -> (tls ? node.tlsPort() : node.port()) == transfer.port())
-                .findFirst().or(() -> view.nodes().stream().filter(node -> isToldAs(node, transfer, tls)).findFirst()).orElse(null);
-    }
-
-    /** Whether a transfer goes to the address that clients are told for a node. Programs that move slots know only this one. */
-    private static boolean isToldAs(NodeView node, Transfer transfer, boolean tls) {
-        return node.toldPort(tls) == transfer.port()
-                && List.of(node.toldIp(false), node.toldIp(true), node.hostname()).contains(transfer.host());
     }
 
     void run() throws TransferException {
@@ -199,6 +178,7 @@ final class KeyMigration {
 
     private int send(int from, List<byte[]> sent) throws TransferException {
         greet();
+        targetReplicas = transfer.copy() ? 0 : replicasOfTarget();
         preventOldValues();
         doubled = true;
         long bytes = 0;

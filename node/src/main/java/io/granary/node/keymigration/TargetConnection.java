@@ -3,6 +3,7 @@ package io.granary.node.keymigration;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.tls.NodeTls;
 import io.granary.node.tls.TlsStream;
+import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
@@ -39,6 +40,7 @@ final class TargetConnection implements AutoCloseable {
     /** What encrypts the bytes, or null. */
     private @Nullable TlsStream encryption;
     private int database = NO_DATABASE;
+    private @Nullable String nodeId;
     private long usedNanos;
 
     private TargetConnection(SocketChannel channel, Selector selector) throws IOException {
@@ -195,6 +197,16 @@ final class TargetConnection implements AutoCloseable {
         } finally {
             in.flip();
         }
+    }
+
+    /** The ID of the target in its cluster; empty if it tells none. Only the first call asks, and all answers must have been read then. */
+    String nodeId(long timeoutMs) throws TransferException {
+        if (nodeId == null) {
+            write(MemorySegment.ofArray(RequestEncoder.encode("CLUSTER", "MYID")), timeoutMs);
+            flush(timeoutMs);
+            nodeId = readLine(timeoutMs).matches("\\$\\d+") ? readLine(timeoutMs) : "";
+        }
+        return nodeId;
     }
 
     /** The database that is selected on the target, as far as it is known. */

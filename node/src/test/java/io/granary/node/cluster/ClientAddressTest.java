@@ -78,9 +78,9 @@ class ClientAddressTest {
         }
     }
 
-    /** Programs that move slots take the address for MIGRATE from CLUSTER NODES. */
+    /** Programs that move slots take the address for MIGRATE from CLUSTER NODES, or from their user. */
     @Test
-    void aKeyThatMovesToTheAnnouncedAddressWaitsForTheReplicaOfItsTarget() {
+    void aKeyThatMovesToAnyAddressOfAMemberWaitsForTheReplicaOfItsTarget() {
         String[] directives = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no",
             "--bind", "127.0.0.1", "127.0.0.4", IPV4, "127.0.0.4"};
         try (TestNode first = TestNode.start(directives);
@@ -96,12 +96,18 @@ class ClientAddressTest {
             source.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(third.port()));
             replica.ask("CLUSTER", "MEET", "127.0.0.1", port);
             await().until(() -> replica.cli("CLUSTER", "REPLICATE", target.ask("CLUSTER", "MYID").text()).equals("OK"));
-            await().until(() -> source.cli("SET", "foo", "v").equals("OK") && target.cli("SET", "", "v").equals("OK"));
+            await().until(() -> source.cli("MSET", "{foo}1", "v", "{foo}2", "v", "{foo}3", "v").equals("OK")
+                    && target.cli("SET", "", "v").equals("OK"));
             await().until(() -> source.cli("CLUSTER", "SLOTS").contains(replica.ask("CLUSTER", "MYID").text()));
             target.ask("CLUSTER", "SETSLOT", "12182", "IMPORTING", source.ask("CLUSTER", "MYID").text());
 
-            assertThat(source.cli("MIGRATE", "127.0.0.4", port, "foo", "0", "10000")).isEqualTo("OK");
-            assertThat(target.ask("INFO", "commandstats").text()).contains("cmdstat_wait:");
+            assertThat(source.cli("MIGRATE", "127.0.0.4", port, "{foo}1", "0", "10000")).isEqualTo("OK");
+            assertThat(target.ask("INFO", "commandstats").text()).contains("cmdstat_wait:calls=1,");
+
+            target.ask("CONFIG", "RESETSTAT");
+            assertThat(source.cli("MIGRATE", "localhost", port, "{foo}2", "0", "10000")).isEqualTo("OK");
+            assertThat(source.cli("MIGRATE", "localhost", port, "{foo}3", "0", "10000")).isEqualTo("OK");
+            assertThat(target.ask("INFO", "commandstats").text()).contains("cmdstat_wait:calls=2,", "cmdstat_cluster|myid:calls=1,");
         }
     }
 
