@@ -48,7 +48,8 @@ public enum ProblemCode {
             + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
     NO_LEASE("Repair the network between the primaries, and check that they can write their nodes.conf. "
             + "If a replica is lost for good, granary del-node gives up the writes that only it has"),
-    ARRIVING("Wait some seconds. If it lasts, check the login between the nodes"),
+    ARRIVING("Wait: after 15 seconds, the node serves clients with the users, functions and settings that it knows. "
+            + "If it cannot log in at the others, CONFIG SET masterauth with their password ends the wait, and loses no key"),
     /** A replica does not replace its failed primary, which is the node of the problem. */
     NO_ELECTION("Start the primary. If it is lost for good, granary failover --force promotes a replica, "
             + "and gives up the writes that it lacks"),

@@ -8,11 +8,14 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.JedisClients;
 import io.granary.node.shared.ClusterKeys.Key;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import redis.clients.jedis.Jedis;
@@ -141,6 +144,23 @@ class StrangersTest {
             on(newcomer, "", client -> client.configSet("masterauth", PASSWORD));
             await().atMost(PATIENCE).until(() -> refusal(newcomer, client -> client.auth("alice", "x")).isEmpty());
             await().atMost(PATIENCE).until(() -> refusal(newcomer, Jedis::ping).isEmpty());
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void aNewNodeThatCannotLogInSaysHowItsWaitEnds() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, withPassword(PASSWORD));
+                EmbeddedCluster others = EmbeddedCluster.unformed(1, SHARED);
+                Connection newcomer = Connection.raw(others.node(0).port()); Connection member = Connection.raw(cluster.node(0).port())) {
+            member.ask("AUTH", PASSWORD);
+            assertThat(member.cli("ACL", "SETUSER", "alice", "on")).isEqualTo("OK");
+            newcomer.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
+            await().until(() -> newcomer.cli("PROBLEMS").contains("arriving"));
+            assertThat(newcomer.cli("PROBLEMS")).contains("15 seconds", "CONFIG SET masterauth");
+
+            await().atMost(Duration.ofSeconds(15)).until(() -> newcomer.cli("PING").equals("PONG"));
+            assertThat(newcomer.cli("ACL", "USERS")).isEqualTo("1) \"default\"");
         }
     }
 }
