@@ -99,6 +99,10 @@ final class HyperLogLogTest {
                 ask("GET dense", redis, granary);
                 ask("PFMERGE c a b", redis, granary);
                 ask("GET c", redis, granary);
+                ask("PFADD sparse" + elements(random), redis, granary);
+                ask("PFDEBUG GETREG sparse", redis, granary);
+                ask("PFDEBUG ENCODING sparse", redis, granary);
+                ask("PFDEBUG GETREG dense", redis, granary);
             }
         }
     }
