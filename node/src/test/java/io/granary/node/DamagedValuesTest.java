@@ -1,41 +1,33 @@
 package io.granary.node;
 
+import static io.granary.node.ValueDamage.KEY;
+import static io.granary.node.ValueDamage.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
 import io.granary.resp.CliText;
-import io.granary.slots.Slot;
 import io.granary.slots.command.ValueCheck;
-import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.tree.Miscount;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.LongConsumer;
-import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A damaged value costs its key. The tests overwrite a byte in the memory of a node, as a fault in a write would. */
+/** A damaged value costs its key. */
 class DamagedValuesTest {
 
-    private static final String KEY = "spoiled";
     private static final String NAMED = "\"spoiled\" in database 0";
     private static final String ERROR = "ERR the value of the key \"spoiled\" is damaged. Remove it with DEL or SET";
-    /** A text in each value. The byte before it tells its length. */
-    private static final String TEXT = "needle";
 
-    /** In {@code fill}, # stands for {@link #TEXT}, or for a long text. */
+    /** In {@code fill}, # stands for {@link ValueDamage#TEXT}, or for a long text. */
     private enum Sample {
         DOCUMENT(1, "JSON.MERGE spoiled $ {\"a\":1,\"#\":[1]}", "JSON.GET spoiled", "JSON.ARRAPPEND spoiled $..* 1"),
         LARGE_DOCUMENT(20, DOCUMENT),
@@ -82,42 +74,9 @@ class DamagedValuesTest {
                 .map(line -> Stream.of(line.split(" ")).map(word -> word.getBytes(StandardCharsets.US_ASCII)).toList()).toList());
     }
 
-    private static void change(TestNode node, ObjLongConsumer<SlotStore> change) {
-        Keyspace keyspace = node.node().keyspace();
-        byte[] key = KEY.getBytes(StandardCharsets.US_ASCII);
-        keyspace.lockAll();
-        try {
-            SlotStore store = keyspace.store(0, keyspace.clustered() ? Slot.of(key) : 0);
-            change.accept(store, store.find(key));
-        } finally {
-            keyspace.unlockAll();
-        }
-    }
-
-    /** Visits the offset of {@link #TEXT} in the value. */
-    private static void atText(SlotStore store, long record, LongConsumer visitor) {
-        LongConsumer inCell = cell -> {
-            byte[] bytes = store.memory().asSlice(cell, store.heap().capacity(cell)).toArray(ValueLayout.JAVA_BYTE);
-            int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(TEXT);
-            if (at >= 0) {
-                visitor.accept(cell + at);
-            }
-        };
-        if (store.isLarge(record)) {
-            store.newTrees().forEachLeaf(store, store.head(record), (_, leaf) -> inCell.accept(leaf));
-        } else {
-            inCell.accept(record);
-        }
-    }
-
-    private static void spoil(TestNode node) {
-        change(node, (store, record) -> atText(store, record, at ->
-                store.memory().set(ValueLayout.JAVA_BYTE, at - 1, (byte) (store.type(record) == ValueType.JSON.code ? 0xB0 : 0xF8))));
-    }
-
     private static void spoil(TestNode node, Connection client, Sample sample) {
         fill(client, sample);
-        spoil(node);
+        ValueDamage.spoil(node);
     }
 
     @Test
@@ -127,7 +86,7 @@ class DamagedValuesTest {
                 for (String removal : List.of("DEL spoiled", "SET spoiled new", "RENAME healthy spoiled", "FLUSHALL")) {
                     fill(client, sample);
                     ask(client, "COPY spoiled healthy");
-                    spoil(node);
+                    ValueDamage.spoil(node);
                     for (String request : List.of(sample.read, sample.read, sample.write, "DUMP spoiled")) {
                         assertThat(ask(client, request)).as(sample + ": " + request).endsWith(ERROR);
                     }
@@ -165,7 +124,7 @@ class DamagedValuesTest {
             ask(client, "JSON.SET healthy $ {\"a\":1}");
             fill(client, Sample.DOCUMENT);
             assertThat(ask(client, "FT.SEARCH early *")).contains(KEY, "healthy");
-            spoil(node);
+            ValueDamage.spoil(node);
             assertThat(ask(client, "FT.SEARCH early *")).contains(ERROR);
             assertThat(ask(client, "FT.SEARCH early *")).contains("healthy");
 
@@ -184,7 +143,7 @@ class DamagedValuesTest {
             ask(client, "DEBUG SET-ACTIVE-EXPIRE 0");
             fill(client, Sample.HASH);
             ask(client, "HPEXPIRE spoiled 1 FIELDS 1 needle");
-            spoil(node);
+            ValueDamage.spoil(node);
             ask(client, "DEBUG SET-ACTIVE-EXPIRE 1");
             await().untilAsserted(() -> assertThat(problems(client)).contains(NAMED));
             ask(client, "PEXPIRE spoiled 1");
@@ -213,7 +172,7 @@ class DamagedValuesTest {
                 assertSavedWithoutTheKey(node, client);
             }
             IntStream.range(0, 20).forEach(i -> ask(client, "HSET spoiled field" + i + " " + "v".repeat(600)));
-            change(node, (store, record) -> Miscount.addElement(store.newTrees().head(store.head(record))));
+            ValueDamage.change(node, (store, record) -> Miscount.addElement(store.newTrees().head(store.head(record))));
             assertSavedWithoutTheKey(node, client);
         }
     }
