@@ -13,6 +13,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -103,6 +104,18 @@ class MigrateTest {
         assertThat(there.cli("DBSIZE")).isEqualTo("(integer) 1000");
         assertThat(there.cli("GET", "k999")).isEqualTo("\"v999\"");
         assertThat(here.cli(request.toArray(String[]::new))).isEqualTo("NOKEY");
+    }
+
+    @Test
+    void theKeysAfterALongValueGoToo() {
+        // random text stays long in a compressed payload
+        here.cli("SET", "long", new Random(1).ints(1_500_000, '0', 'z')
+                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append).toString());
+        here.cli("SET", "short", "v");
+        assertThat(here.cli("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "", "0", TIMEOUT, "KEYS", "long", "short"))
+                .isEqualTo("OK");
+        assertThat(here.cli("DBSIZE")).isEqualTo("(integer) 0");
+        assertThat(there.cli("DBSIZE")).isEqualTo("(integer) 2");
     }
 
     @Test

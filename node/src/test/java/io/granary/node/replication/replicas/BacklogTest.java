@@ -52,9 +52,7 @@ class BacklogTest {
         WriteLease lease = new WriteLease(clock);
         ReplyGate gate = new ReplyGate(lease);
         history.onDropped(gate::dataReplaced);
-        Backlog backlog = new Backlog(
-                history, new ReplicaLinks(clock), new ReplicaSettings(Configuration.of("--repl-backlog-ttl", "1"), () -> 0), keyspace,
-                new NodeCondition(), () -> "2".repeat(40), clock, NodeLog.silent());
+        Backlog backlog = backlog(new ReplicaSettings(Configuration.of("--repl-backlog-ttl", "1"), () -> 0));
         backlog.prepare();
         int term = lease.term();
         long offset = history.append(WRITE);
@@ -62,5 +60,26 @@ class BacklogTest {
         backlog.giveUpUnused();
         assertThat(history.hasHistory()).isFalse();
         assertThat(gate.verdict(term, offset)).isInstanceOf(ReplyGate.Verdict.Send.class);
+    }
+
+    @Test
+    void theLogOfAnAwaitedReplicaIsKeptForAMinute() {
+        ReplicaSettings settings = new ReplicaSettings(Configuration.of(), () -> 0);
+        AwaitedReplica awaited = new AwaitedReplica(history, backlog(settings), settings, clock);
+        long next = awaited.expect() + 1;
+        seconds += 60;
+        awaited.tick();
+        history.append(new byte[1 << 20]);
+        assertThat(history.firstOffset()).isLessThanOrEqualTo(next);
+
+        seconds++;
+        awaited.tick();
+        history.append(new byte[1 << 20]);
+        assertThat(history.firstOffset()).isGreaterThan(next);
+    }
+
+    private Backlog backlog(ReplicaSettings settings) {
+        return new Backlog(
+                history, new ReplicaLinks(clock), settings, keyspace, new NodeCondition(), () -> "2".repeat(40), clock, NodeLog.silent());
     }
 }
