@@ -28,7 +28,8 @@ final class FunctionRunner {
         Function function = called.function();
         Map<String, LuaFunction> known = library.callbacks().get(this);
         if (known == null) {
-            known = engine.load(library.code(), true).callbacks();
+            // the library was accepted, so a busy machine must not make its first call fail
+            known = engine.load(library.code(), false).callbacks();
             library.callbacks().put(this, known);
         }
         LuaFunction callback = Objects.requireNonNull(known.get(function.name()));

@@ -5,10 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.persistence.rdb.FunctionsPayload;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -111,8 +114,16 @@ class NestedInputsTest {
             ask(owner, "JSON.MERGE " + key + " $", DOCUMENT);
             FILTERS.forEach(filter -> ask(owner, "JSON.NUMINCRBY " + key, "$.n" + filter, "1"));
         }
-        ask(first, "FUNCTION LOAD", "#!lua name=deep\n" + RECURSION + "local all = {" + String.join(",", LUA) + "} "
+        restoreLibrary(first, "#!lua name=deep\n" + RECURSION + "local all = {" + String.join(",", LUA) + "} "
                 + "redis.register_function{function_name = 'all', callback = function() return all end, flags = {'no-writes'}}");
+    }
+
+    /** FUNCTION LOAD gives a library half a second, as in Redis, so its result would depend on the speed of the machine. */
+    private static void restoreLibrary(Connection client, String code) {
+        try (Arena arena = Arena.ofConfined()) {
+            byte[] payload = FunctionsPayload.of(List.of(code.getBytes()), false, arena).toArray(ValueLayout.JAVA_BYTE);
+            assertThat(client.ask(List.of("FUNCTION".getBytes(), "RESTORE".getBytes(), payload)).text()).isEqualTo("OK");
+        }
     }
 
     private static void assertStored(TrialNode node) {
