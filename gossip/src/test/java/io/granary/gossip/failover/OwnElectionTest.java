@@ -540,10 +540,11 @@ final class OwnElectionTest {
         mover.pass(500);
         assertTrue(mover.outputs.stream().noneMatch(Output.Follow.class::isInstance));
         Peer moved = new Peer(mover, leader.id);
+        moved.busPort = 18000;
         mover.outputs.clear();
         moved.ping();
         assertTrue(mover.outputs.stream().anyMatch(output -> output instanceof Output.Follow follow
-                && follow.primary().equals(leader.id) && follow.port() != 7000 + 'a'));
+                && follow.primary().equals(leader.id) && follow.port() == 8000));
     }
 
     @Test

@@ -105,7 +105,7 @@ public final class Peer {
     final Subject subject;
     public final NodeId id;
     private final String ip;
-    public final int busPort;
+    public int busPort;
     public long currentEpoch;
     public long configEpoch;
     public long offset;
