@@ -80,11 +80,12 @@ final class Acts {
         await(() -> second.field("CLUSTER INFO", "cluster_state:").equals("ok") && first.ask("CLUSTER NODES").contains(second.id()));
     }
 
+    /** No visitor comes meanwhile: a standalone server that moves closes the connection of a client with tracking. */
     private void move(StandIn source, StandIn target, Cast cast) throws IOException {
         // the key "b" is in one of these slots
         await(() -> {
             source.ask("CLUSTER MIGRATESLOTS SLOTSRANGE " + MOVED_SLOTS + " NODE " + target.id());
-            cast.play(2);
+            cast.playRound();
             return source.ask("EXISTS b").startsWith("-MOVED") && target.ask("EXISTS b").startsWith(":");
         });
     }

@@ -63,22 +63,27 @@ public final class Cast implements Closeable {
         clients.getLast().ask("SUBSCRIBE news");
     }
 
-    /** In a round, one client sends a pipeline, and another one a single line. */
+    /** Plays rounds, with visits between them. */
     void play(int count) throws IOException {
-        for (int i = 0; i < count; i++, rounds++) {
-            Actor first = clients.get(rounds % CLIENTS);
-            Actor second = clients.get((rounds + 1) % CLIENTS);
-            first.send(often(1 + random.nextInt(1 + random.nextInt(PIPELINE_MAX))));
-            second.send(often(1));
-            first.await();
-            second.await();
-            rest.take();
-            if (rounds % ROUNDS_PER_MEETING == 0) {
-                meet(any(script.together()));
-            }
+        for (int i = 0; i < count; i++) {
+            playRound();
             if (rounds % ROUNDS_PER_VISIT == 0) {
                 visit(any(script.seldom()), random.nextInt(CLIENTS));
             }
+        }
+    }
+
+    /** One client sends a pipeline, and another one a single line. */
+    void playRound() throws IOException {
+        Actor first = clients.get(rounds % CLIENTS);
+        Actor second = clients.get((rounds + 1) % CLIENTS);
+        first.send(often(1 + random.nextInt(1 + random.nextInt(PIPELINE_MAX))));
+        second.send(often(1));
+        first.await();
+        second.await();
+        rest.take();
+        if (rounds++ % ROUNDS_PER_MEETING == 0) {
+            meet(any(script.together()));
         }
     }
 
