@@ -23,15 +23,9 @@ final class ExclusionModelTest {
         new Spin(MODEL, folder).requireNoViolation();
     }
 
-    @Test
-    @Tag("system")
-    void aPrimaryThatDecidesAloneLosesWrites() throws IOException, InterruptedException {
-        eachRuleIsNeeded("PRIMARY_DECIDES");
-    }
-
     @ParameterizedTest
     @Tag("soak")
-    @ValueSource(strings = {"EPOCH_IS_ENOUGH", "ANY_NEW_EPOCH", "ANSWER_BEFORE_SAVE", "VOTERS_TELL_LITTLE", "ONE_ROUND"})
+    @ValueSource(strings = {"PRIMARY_DECIDES", "EPOCH_IS_ENOUGH", "ANY_NEW_EPOCH", "ANSWER_BEFORE_SAVE", "VOTERS_TELL_LITTLE", "ONE_ROUND"})
     void eachRuleIsNeeded(String dropped) throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireViolationWith(dropped);
     }

@@ -23,10 +23,11 @@ final class ElectionTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;
     private static final int ELECTIONS = 12;
-    private static final int SEEDS_OF_A_BUILD = 4;
+    private static final int SEEDS_OF_A_BUILD = 2;
+    private static final int SEEDS_IN_SOAK = 120;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")

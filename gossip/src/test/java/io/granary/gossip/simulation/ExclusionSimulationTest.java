@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class ExclusionSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 10;
+    private static final int SEEDS_OF_A_BUILD = 4;
+    private static final int SEEDS_IN_SOAK = 300;
     private static final long NODE_TIMEOUT_MS = 2000;
     private static final long SILENT_MS = NODE_TIMEOUT_MS * 3 / 4;
     /** Longer than any wait of a candidate. */
@@ -32,7 +33,7 @@ final class ExclusionSimulationTest {
     private int primaries;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     /** Safety must not depend on the verdict that a replica is silent, so some primaries reach it far too early. */

@@ -24,7 +24,8 @@ final class FailoverTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;
 
-    private static final int SEEDS_OF_A_BUILD = 6;
+    private static final int SEEDS_OF_A_BUILD = 2;
+    private static final int SEEDS_IN_SOAK = 180;
 
     private Simulation simulation;
 
@@ -32,7 +33,7 @@ final class FailoverTest {
     private final Set<String> asked = new HashSet<>();
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     /** Starts three primaries, n1 to n3, and their replicas: n4 and n7 replicate n1, and n5 and n8 replicate n2. */

@@ -6,7 +6,6 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.tier.Tier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -22,12 +21,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class HandOverSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 45;
+    private static final int SEEDS_OF_A_BUILD = 12;
     private static final int SEEDS_IN_SOAK = 360;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK)
-                .filter(seed -> Tier.current() != Tier.SYSTEM || seed != Simulation.MANY_PRIMARIES);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")

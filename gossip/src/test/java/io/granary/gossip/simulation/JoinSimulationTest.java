@@ -18,13 +18,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class JoinSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 20;
+    private static final int SEEDS_OF_A_BUILD = 4;
+    private static final int SEEDS_IN_SOAK = 600;
     private static final int FOUNDERS = 3;
     private static final long ASK_MS = 200;
     private static final int MESSAGES_MAX = 5000;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class LeaseSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 24;
+    private static final int SEEDS_OF_A_BUILD = 8;
     private static final int SEEDS_IN_SOAK = 360;
     private static final int SEEDS_OF_MOVING_NODES = 6;
 

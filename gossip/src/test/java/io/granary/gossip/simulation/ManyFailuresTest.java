@@ -38,6 +38,7 @@ final class ManyFailuresTest {
     }
 
     @Test
+    @Tag("soak")
     void aThirdOf45KilledPrimariesIsReplacedWithinTwoSeconds() {
         start(45);
         write();

@@ -20,13 +20,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class QuorumSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 10;
+    private static final int SEEDS_OF_A_BUILD = 5;
+    private static final int SEEDS_IN_SOAK = 300;
     private static final int PRIMARIES = 3;
     private static final int TAKEOVERS = 8;
     private static final int ENDS = 16;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -7,6 +7,7 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -21,16 +22,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("system")
 final class ZoneSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 8;
+    private static final int SEEDS_OF_A_BUILD = 2;
+    private static final int SEEDS_IN_SOAK = 240;
     private static final int PRIMARIES = 3;
     private static final List<String> ZONES = List.of("a", "b", "c");
-    private static final int LOSSES = 8;
+    private static final int LOSSES = Tier.size(4, 8);
     private static final int LEAST_AWAY_MS = 100;
     /** A node publishes a new view at least this often. */
     private static final int VIEW_MS = 2000;
 
     static LongStream seeds() {
-        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD, SEEDS_IN_SOAK);
     }
 
     @ParameterizedTest(name = "seed {0}")

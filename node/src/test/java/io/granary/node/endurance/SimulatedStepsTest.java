@@ -83,7 +83,7 @@ class SimulatedStepsTest {
     }
 
     @Simulated
-    @Tag("system")
+    @Tag("soak")
     void aClusterThatFollowsAServerRepeatsEachChangeOnce(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.following());
     }

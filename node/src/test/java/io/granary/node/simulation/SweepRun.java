@@ -28,7 +28,7 @@ final class SweepRun extends SimulatedRun {
     private static final String SAMPLE =
             System.getProperty("granary.sample", Tier.current() == Tier.SOAK || CASE != null || PART != null ? ALL : "");
     /** Outside the tier verify, a sample is so many times larger. */
-    private static final int SYSTEM_FACTOR = 6;
+    private static final int SYSTEM_FACTOR = 2;
 
     static final boolean PLAYS_ALL = SAMPLE.equals(ALL) && CASE == null;
 
