@@ -5,6 +5,7 @@ import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.UserConnections;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.pubsub.PubSub;
 import io.granary.node.pubsub.ServedChannels;
 import io.granary.node.scripting.Scripting;
@@ -24,10 +25,10 @@ record Clients(
         Keyspace keyspace = storage.keyspace();
         AccessControl access = new AccessControl(base.configuration(), table, base.log());
         ClientRegistry registry = new ClientRegistry(
-                new ClientLimits(base.configuration(), base.condition().processMemory()), access.users(), keyspace, base.clock(),
+                new ClientLimits(base.configuration(), base.condition().budget()), access.users(), keyspace, base.clock(),
                 base.faults(), base.log());
         access.users().listen(new UserConnections(registry));
-        storage.memoryGuard().countClients(registry::bufferBytes);
+        base.condition().budget().count(MemoryPart.CLIENTS, registry::bufferBytes);
         ServedChannels channels = new ServedChannels(
                 new PubSub(), Stream.generate(PubSub::new).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());
         BusyScripts busyScripts = new BusyScripts(base.condition(), keyspace);

@@ -7,7 +7,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.info.NodeFacts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Transport;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.Shutdown;
 import io.granary.node.shared.Sharing;
 import io.granary.node.system.Clock;
@@ -34,7 +34,7 @@ record Foundation(
         // first, because shared settings replace those of the node's own file
         Sharing sharing = new Sharing(configuration, surroundings.disk(), clock, random.split(), log);
         condition.rules(surroundings.rules());
-        condition.processMemory(ProcessMemory.ofThisProcess(clock));
+        condition.budget(new MemoryBudget(configuration, surroundings.memory(), clock));
         RandomNames names = new RandomNames(random.split());
         Transport transport = Transport.of(configuration.choice("io-transport").value());
         String shortcoming = transport.shortcoming();

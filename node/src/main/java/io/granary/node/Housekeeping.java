@@ -120,6 +120,7 @@ final class Housekeeping {
     private void turn() {
         condition.delays().tick(clock.unixMs());
         rates.sample(keyspace.usedMemory());
+        condition.budget().tick();
         registry.evictClients();
         memoryGuard.followSlots();
         // A busy script may hold any lock. As in Redis, the node neither saves data nor removes keys until the script ends.

@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Server;
 import io.granary.node.process.ServerProcess;
 import io.granary.node.process.Shutdown;
@@ -27,7 +28,7 @@ public final class Main {
 
     private static Server node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
-            Node node = new Node(configuration, log, Surroundings.MACHINE, shutdown);
+            Node node = new Node(configuration, log, Surroundings.MACHINE.with(new ProcessMemory()), shutdown);
             return configuration.flag("rehearsal").value() ? new RehearsingNode(node, Rehearsal.Length.USUAL) : node;
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());

@@ -13,7 +13,8 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.HumanBytes;
 import io.granary.node.system.Machine;
 import io.granary.slots.keyspace.Keyspace;
@@ -90,12 +91,13 @@ final class ProcessProblems implements ProblemSource {
                     + HumanBytes.of(reachableBytes) + " of its maxmemory of " + HumanBytes.of(maxmemory.value()))
                     .fact("maxmemory", maxmemory.value()).fact("reachable-bytes", reachableBytes));
         }
-        ProcessMemory.Usage usage = condition.processMemory().scarcity();
-        if (usage != null) {
-            String cause = usage.isExhausted() ? "may be killed by the system, because it has "
+        MemoryBudget budget = condition.budget();
+        boolean exhausted = budget.pressure().reaches(MemoryPressure.SHORT);
+        if (exhausted || budget.hasRefusedLately()) {
+            String cause = exhausted ? "has no memory for large requests and buffers, because it has "
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, usage.isExhausted() ? Effect.AT_RISK : Effect.NONE, cause + usage.text())
-                    .fact("limit-bytes", usage.limitBytes()).fact("used-bytes", usage.usedBytes()));
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, exhausted ? Effect.AT_RISK : Effect.NONE, cause + budget.usage())
+                    .fact("limit-bytes", budget.limitBytes()).fact("used-bytes", budget.usedBytes()));
         } else if (!fits(maxmemory.value())) {
             report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, "may be killed during a full sync, because its maxmemory needs "
                     + HumanBytes.of(MemoryAdvice.neededBytes(maxmemory.value())) + ", and it may use " + HumanBytes.of(machineBytes))

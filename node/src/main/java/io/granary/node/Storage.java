@@ -6,6 +6,8 @@ import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.config.Configuration;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Machine;
@@ -62,6 +64,7 @@ record Storage(
                 allocator, configuration.number("repl-backlog-size")::value, ReplicationIds.of(base.facts().replicationId()), clustered);
         Propagation propagation = new Propagation(history);
         history.onActivity(propagation::historyChanged);
+        count(base.condition().budget(), keyspace, history);
         MemoryGuard memoryGuard = new MemoryGuard(
                 keyspace, limitMax(memory), base.clock(), base.random().split(), base.condition(), propagation, configuration);
         ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
@@ -69,6 +72,16 @@ record Storage(
         MemoryAdvice.follow(configuration.number("maxmemory"), base.log());
         return new Storage(
                 memory, keyspace, expiry, history, propagation, memoryGuard, defrag, new PauseBarrier(keyspace), new AtomicLong());
+    }
+
+    private static void count(MemoryBudget budget, Keyspace keyspace, ReplicationLog history) {
+        NativeMemory memory = keyspace.memory();
+        budget.count(MemoryPart.DATA, keyspace::usedMemory);
+        budget.count(MemoryPart.FLUSHED, keyspace.flushed()::bytes);
+        budget.count(MemoryPart.SNAPSHOT, keyspace::snapshotBytes);
+        budget.count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
+                - keyspace.usedMemory() - keyspace.flushed().bytes() - keyspace.snapshotBytes());
+        budget.count(MemoryPart.LOG, history::memoryBytes);
     }
 
     /**

@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
-import io.granary.node.process.ProcessMemory;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.system.Clock;
 import io.granary.slots.kit.Connection;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 
 @Tag("system")
@@ -17,10 +14,8 @@ class SnapshotBeyondMemoryTest {
     @Simulated
     void aReplicaKeepsItsDataUntilTheFileFitsIntoItsMemory() {
         try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0");
-                TestNode replica = TestNode.start("--repl-diskless-load", "disabled");
+                TestNode replica = TestNode.start("--repl-diskless-load", "disabled", "--memory-limit", "3mb");
                 Connection ofPrimary = primary.connect(); Connection ofReplica = replica.connect()) {
-            AtomicLong limitBytes = new AtomicLong(1 << 20);
-            replica.node().base().condition().processMemory(new ProcessMemory(limitBytes::get, () -> 0, () -> { }, Clock.SYSTEM));
             ofPrimary.ask("SETRANGE", "new", "4000000", "x");
             ofReplica.ask("SET", "old", "data");
 
@@ -28,7 +23,7 @@ class SnapshotBeyondMemoryTest {
 
             await().until(() -> replica.log().contains("do not fit into the memory of this node; the data stay as they are"));
             assertThat(ofReplica.ask("GET", "old").text()).isEqualTo("data");
-            limitBytes.set(100 << 20);
+            ofReplica.ask("CONFIG", "SET", "memory-limit", "100mb");
             await().until(() -> ofReplica.ask("EXISTS", "new").text().equals("1"));
         }
     }

@@ -3,7 +3,9 @@ package io.granary.node.client;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -17,16 +19,19 @@ final class ClientEviction {
 
     private static final long NO_LIMIT = Long.MAX_VALUE;
 
+    /** A request needs room for its record, for the replication log, and for its own buffer when that grows. */
+    private static final long COPIES_OF_REQUEST = 3;
+
     private record Candidate(ClientSession session, long bytes) {}
 
     /** In bytes. A negative number is a percentage of {@code maxmemory}. */
     private final LongSetting limit;
     private final LongSetting memory;
-    private final ProcessMemory process;
+    private final MemoryBudget budget;
     private final LongAdder evicted = new LongAdder();
 
-    ClientEviction(Configuration configuration, ProcessMemory process) {
-        this.process = process;
+    ClientEviction(Configuration configuration, MemoryBudget budget) {
+        this.budget = budget;
         limit = configuration.number("maxmemory-clients");
         memory = configuration.number("maxmemory");
     }
@@ -42,10 +47,10 @@ final class ClientEviction {
 
     /** Whether the process has no memory for a request or a transaction of which so many bytes have arrived. The caller refuses it. */
     boolean refusesRequest(ClientSession session, long bytes, NodeLog log) {
-        if (!process.isLimited() || stays(session) || !process.refusesRequest(bytes)) {
+        if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(COPIES_OF_REQUEST * bytes)) {
             return false;
         }
-        log.warning("Refusing a request of at least " + bytes + " bytes, because " + process.shortage() + ": " + ClientText.of(session));
+        log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.shortage() + ": " + ClientText.of(session));
         return true;
     }
 
@@ -63,7 +68,7 @@ final class ClientEviction {
         if (bytes == 0 || stays(session)) {
             return false;
         }
-        if (process.refusesReplies(bytes)) {
+        if (bytes > MemoryBudget.SMALL_BYTES && mustGiveWay(bytes)) {
             tellOfProcess(session, bytes, log);
             return true;
         }
@@ -75,18 +80,30 @@ final class ClientEviction {
      * connection for another thread while it reads from its own. The caller closes the connection.
      */
     boolean evictsInBurst(ClientSession session, NodeLog log) {
-        long grown = process.isLimited() && !stays(session) ? session.input().growthOfBuffers() : 0;
-        if (grown <= 0 || !process.refusesGrowth(grown)) {
+        long grown = budget.isLimited() && !stays(session) ? session.input().growthOfBuffers() : 0;
+        if (grown <= 0 || !mustGiveWay(session.bufferBytes())) {
             return false;
         }
         tellOfProcess(session, session.bufferBytes(), log);
         return true;
     }
 
+    /** A client with small buffers stays as long as possible, because {@link #evict} may find larger ones. */
+    private boolean mustGiveWay(long bytes) {
+        return budget.isLimited() && budget.mustGiveWay(MemoryPart.CLIENTS, Math.max(bytes, budget.bytes(MemoryPart.CLIENTS)))
+                && (bytes > MemoryBudget.SMALL_BYTES || budget.pressure() == MemoryPressure.FULL);
+    }
+
+    /** How much clients may keep of so many bytes. They free more than is missing, so that the shortage does not return at once. */
+    private long allowedOf(long bytes) {
+        return !budget.mustGiveWay(MemoryPart.CLIENTS, bytes) ? bytes
+                : Math.max(budget.keptBytes(), bytes + Math.min(0, budget.roomBytes()) - 2 * budget.keptBytes());
+    }
+
     /** Closes connections until the others keep to the limit, and fit into the process. From any thread. */
     void evict(Collection<ClientSession> sessions, NodeLog log) {
         long configured = bytesMax();
-        if (configured == NO_LIMIT && !process.isLimited()) {
+        if (configured == NO_LIMIT && !budget.pressure().reaches(MemoryPressure.SHORT)) {
             return;
         }
         List<Candidate> candidates = new ArrayList<>();
@@ -98,7 +115,7 @@ final class ClientEviction {
                 sum += bytes;
             }
         }
-        long most = Math.min(configured, process.allowedForClients(sum));
+        long most = Math.min(configured, allowedOf(sum));
         if (sum <= most) {
             return;
         }
@@ -124,7 +141,7 @@ final class ClientEviction {
 
     private void tellOfProcess(ClientSession session, long bytes, NodeLog log) {
         evicted.increment();
-        log.warning("Closing a client with buffers of " + bytes + " bytes, because " + process.shortage() + ": " + ClientText.of(session));
+        log.warning("Closing a client with buffers of " + bytes + " bytes, because " + budget.shortage() + ": " + ClientText.of(session));
     }
 
     long count() {

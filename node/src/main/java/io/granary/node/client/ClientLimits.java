@@ -6,7 +6,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.OpenFiles;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.config.TextSetting;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
 import io.granary.resp.RequestLimits;
 import java.util.List;
 
@@ -37,7 +37,7 @@ public final class ClientLimits {
     private volatile RequestLimits ofKnown;
     private volatile RequestLimits ofStrangers;
 
-    public ClientLimits(Configuration configuration, ProcessMemory memory) {
+    public ClientLimits(Configuration configuration, MemoryBudget memory) {
         users = new UserShares(configuration);
         eviction = new ClientEviction(configuration, memory);
         clientsMax = configuration.number("maxclients");

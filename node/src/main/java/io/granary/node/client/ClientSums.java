@@ -191,6 +191,11 @@ public final class ClientSums {
             }
         }
 
+        /** The memory of the requests and replies that are counted. */
+        long bytes() {
+            return requestBytes + replyBytes;
+        }
+
         private void sent() {
             awaitsSocket = false;
             countOutput();

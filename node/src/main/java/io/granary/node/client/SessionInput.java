@@ -154,7 +154,7 @@ final class SessionInput {
     /** By how many bytes the buffers of the client have grown since the last call. */
     long growthOfBuffers() {
         long before = countedBytes;
-        countedBytes = session.bufferBytes();
+        countedBytes = session.summand().bytes();
         return countedBytes - before;
     }
 

@@ -10,6 +10,7 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -67,7 +67,6 @@ public final class MemoryGuard implements AutoCloseable {
     private final BooleanSetting ignoredByReplicas;
     private final BooleanSetting importMode;
     private final GroupGuard groups;
-    private volatile LongSupplier clients = () -> 0;
     private volatile Runnable afterEvictions = () -> { };
 
     /** @param limitMax the highest {@code maxmemory} that there is room for, in bytes */
@@ -131,11 +130,6 @@ public final class MemoryGuard implements AutoCloseable {
             }
         }
         throw new IllegalStateException("no eviction policy: " + policy.value());
-    }
-
-    /** Sets the function that adds up the buffers of clients. As in Redis, they count towards the limit. */
-    public void countClients(LongSupplier bytes) {
-        clients = bytes;
     }
 
     /** Sets what a thread does after it has evicted keys for a command. */
@@ -251,7 +245,7 @@ public final class MemoryGuard implements AutoCloseable {
     /** How many bytes the data may take beside the buffers of clients; the highest number if there is no limit. */
     private long dataBytesMax() {
         long most = effectiveLimit();
-        return most == 0 ? Long.MAX_VALUE : most - clients.getAsLong() - BYTES_MIN;
+        return most == 0 ? Long.MAX_VALUE : most - condition.budget().bytes(MemoryPart.CLIENTS) - BYTES_MIN;
     }
 
     /**

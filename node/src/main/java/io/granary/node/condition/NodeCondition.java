@@ -1,7 +1,7 @@
 package io.granary.node.condition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
@@ -54,7 +54,7 @@ public final class NodeCondition {
     @GuardedBy("this")
     private Runnable listener = () -> { };
     private volatile @Nullable ClientRules rules;
-    private volatile ProcessMemory processMemory = ProcessMemory.unlimited();
+    private volatile MemoryBudget budget = MemoryBudget.unlimited();
 
     /** The clients that wait for the end of a pause, for held slots, or for the promotion of this node. */
     public ClientDelays delays() {
@@ -200,14 +200,14 @@ public final class NodeCondition {
         refresh();
     }
 
-    /** Sets the memory of the process, before the parts of the node are made. */
-    public void processMemory(ProcessMemory memory) {
-        processMemory = memory;
+    /** Sets the budget, before the parts of the node are made. */
+    public void budget(MemoryBudget memory) {
+        budget = memory;
     }
 
-    /** Decides whether large buffers may grow. */
-    public ProcessMemory processMemory() {
-        return processMemory;
+    /** The limit for all memory of the node. */
+    public MemoryBudget budget() {
+        return budget;
     }
 
     /** Sets the rules of a test, before the node starts. */

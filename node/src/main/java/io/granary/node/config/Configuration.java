@@ -207,7 +207,7 @@ public final class Configuration {
             if (pattern.indexOf('*') < 0 && pattern.indexOf('?') < 0 && pattern.indexOf('[') < 0) {
                 Setting setting = byName.get(Latin1.lower(pattern));
                 if (setting != null) {
-                    found.put(pattern, setting.raw());
+                    found.put(pattern, setting.shown());
                 }
             } else {
                 addMatching(found, Glob.of(pattern, true));
@@ -223,10 +223,10 @@ public final class Configuration {
                 continue;
             }
             if (pattern.matches(directive.name())) {
-                found.put(directive.name(), setting.raw());
+                found.put(directive.name(), setting.shown());
             }
             if (directive.alias() != null && pattern.matches(directive.alias())) {
-                found.put(directive.alias(), setting.raw());
+                found.put(directive.alias(), setting.shown());
             }
         }
     }
@@ -259,6 +259,23 @@ public final class Configuration {
             default -> false;
         };
         new ConfigUpdate(this, namesAndValues, guardedAllowed).run();
+    }
+
+    /** Sets the number for which {@code auto} stands in a directive, and calls the listeners if its value changes. */
+    public synchronized void defineAuto(String directive, long number) {
+        LongSetting setting = number(directive);
+        long before = setting.value();
+        setting.defineAuto(number);
+        if (setting.value() == before) {
+            return;
+        }
+        try {
+            for (ChangeListener listener : setting.listeners()) {
+                listener.changed();
+            }
+        } catch (BadValueException refused) {
+            throw new IllegalStateException("a part of the node refuses " + directive + " " + number, refused);
+        }
     }
 
     /** The present promise of the cluster. Until the node has read its shared state, it is that of the configuration. */

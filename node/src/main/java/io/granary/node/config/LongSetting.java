@@ -2,7 +2,10 @@ package io.granary.node.config;
 
 /** A number, a size in bytes or a percentage. */
 public final class LongSetting extends Setting {
+    static final String AUTO = "auto";
+
     private final NumberSyntax syntax;
+    private volatile long automatic;
     private volatile long value;
 
     LongSetting(Directive directive, NumberSyntax syntax) {
@@ -20,8 +23,24 @@ public final class LongSetting extends Setting {
         return Math.toIntExact(value);
     }
 
+    /** Whether the operator leaves the number to the node. */
+    public boolean isAuto() {
+        return raw().equals(AUTO);
+    }
+
+    void defineAuto(long number) {
+        automatic = number;
+        decode(raw());
+    }
+
+    /** Clients and exporters expect a number. */
+    @Override
+    String shown() {
+        return isAuto() ? Long.toString(value) : raw();
+    }
+
     @Override
     void decode(String text) {
-        value = syntax.number(text);
+        value = text.equals(AUTO) ? automatic : syntax.number(text);
     }
 }

@@ -10,8 +10,12 @@ import java.util.List;
 /** The directives about memory, eviction, expiry and freeing. */
 final class MemoryDirectives {
     static final List<Directive> TABLE = List.of(
-            size("maxmemory", 0, WholeNumber.UNBOUNDED, 0,
-                    "The maximum memory for data; 0 for no limit. Above it, the node evicts keys or refuses writes. A running "
+            size("memory-limit", 0, WholeNumber.UNBOUNDED, 0,
+                    "The maximum memory of the whole node: data, buffers, scripts and the JVM. The limit of the container or the unit "
+                            + "applies if it is lower, or if this is 0.").effective().ofNode(),
+            of("maxmemory", new SizeOrAuto(), "0",
+                    "The maximum memory for data; 0 for no limit. Above it, the node evicts keys or refuses writes. `auto` follows "
+                            + "`memory-limit`: 80 % of it, but at most 90 % less 150 MB, and 0 without a limit. A running "
                             + "node reaches up to 25 GiB, or all memory of a larger machine if it has started with no limit or one above "
                             + "12.8 GiB. It reports a limit that it cannot reach as the problem `maxmemory-unreachable`.")
                     .effective().ofNode(),

@@ -25,8 +25,13 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
         return directive.name();
     }
 
-    /** The value as CONFIG GET shows it, one byte in each character. */
+    /** The value as text, one byte in each character. */
     public final String raw() {
+        return raw;
+    }
+
+    /** The value as CONFIG GET shows it. */
+    String shown() {
         return raw;
     }
 

@@ -8,6 +8,7 @@ import io.granary.node.client.KeyTracking;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
+import io.granary.node.process.MemoryBudget;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CallSettings;
@@ -342,7 +343,7 @@ public class NodeCall extends SlotCall {
 
     @Override
     public void requireMemory(long bytes) {
-        if (!caller.trusted() && condition.processMemory().refusesValue(bytes)) {
+        if (bytes > MemoryBudget.SMALL_BYTES && !caller.trusted() && condition.budget().refuses(bytes)) {
             throw ClientRegistry.NO_MEMORY;
         }
     }

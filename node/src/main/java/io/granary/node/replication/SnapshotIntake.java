@@ -157,7 +157,7 @@ final class SnapshotIntake {
 
     private void requireRoom(long bytes) throws IOException {
         long moreBytes = bytes - keyspace.usedMemory();
-        if (bytes > keyspace.memory().size() || moreBytes > 0 && !condition.processMemory().hasRoom(moreBytes)) {
+        if (bytes > keyspace.memory().size() || moreBytes > 0 && !condition.budget().hasRoom(moreBytes)) {
             throw new IOException("the data take at least " + HumanBytes.of(bytes) + ", and do not fit into the memory of this node");
         }
     }

@@ -283,7 +283,7 @@ final class Export implements Runnable {
             // a server that this cluster follows may have renewed a key that has expired here
             boolean sendsExpired = services.keyspace().hasCopy();
             SlotExportQueue outflow = new SlotExportQueue(
-                    services.allocator().get(), settings::outputBytes, services.condition().processMemory(),
+                    services.allocator().get(), settings::outputBytes, services.condition().budget(),
                     new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
                     sendsExpired, level, services.keyspace().newTrees());
             try {

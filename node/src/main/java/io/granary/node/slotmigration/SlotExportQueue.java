@@ -3,7 +3,8 @@ package io.granary.node.slotmigration;
 import io.granary.modules.DataTypes;
 import io.granary.modules.LoadPartsCommand;
 import io.granary.node.changes.Propagation;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.command.ByteKind;
@@ -64,7 +65,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     private final boolean[] followed = new boolean[Slot.COUNT];
 
     private final LongSupplier bytesMax;
-    private final ProcessMemory memory;
+    private final MemoryBudget memory;
     private final LastUse lastUse;
     private final boolean sendsExpired;
     private final LargeValues largeValues;
@@ -101,7 +102,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      * @param trees for the snapshot thread
      */
     SlotExportQueue(
-            ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, boolean sendsExpired,
+            ByteBufAllocator allocator, LongSupplier bytesMax, MemoryBudget memory, LastUse lastUse, boolean sendsExpired,
             FeatureLevel level, Trees trees) {
         this.bytesMax = bytesMax;
         this.memory = memory;
@@ -253,7 +254,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         long changes = waiting - ofLargeValues - READY_BYTES;
         if (most > 0 && changes > most) {
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
-        } else if (changes > 0 && memory.refusesChanges(changes)) {
+        } else if (memory.mustGiveWay(MemoryPart.MOVES, changes)) {
             breakOff("no more changes can wait for the target, because " + memory.shortage());
         }
     }

@@ -5,6 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** What the machine, or the container, gives this process and what the process takes of it. */
 public final class Machine {
@@ -47,21 +48,32 @@ public final class Machine {
         return figure(STATUS, "VmRSS:");
     }
 
+    /** As {@link #residentBytes()}, but with at most so many bytes of mapped files. */
+    public static long residentBytes(long fileBytesMax) {
+        List<String> status = lines(STATUS);
+        return figure(status, "VmRSS:") - Math.max(0, figure(status, "RssFile:") - fileBytesMax);
+    }
+
     /** A number of kilobytes in a file of the system, in bytes; 0 if it is not there. */
     private static long figure(Path file, String name) {
-        if (!Files.exists(file)) {
-            return 0;
-        }
-        try {
-            for (String line : Files.readAllLines(file)) {
-                if (line.startsWith(name)) {
-                    return Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024;
-                }
+        return figure(lines(file), name);
+    }
+
+    private static long figure(List<String> lines, String name) {
+        for (String line : lines) {
+            if (line.startsWith(name)) {
+                return Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024;
             }
-        } catch (IOException _) {
-            return 0;
         }
         return 0;
+    }
+
+    private static List<String> lines(Path file) {
+        try {
+            return Files.exists(file) ? Files.readAllLines(file) : List.of();
+        } catch (IOException _) {
+            return List.of();
+        }
     }
 
     public static CpuTime cpuTime() {

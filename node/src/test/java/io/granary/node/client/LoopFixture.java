@@ -34,7 +34,8 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.metrics.Statistics;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
@@ -88,10 +89,7 @@ final class LoopFixture implements AutoCloseable {
     final Shutdown shutdown = new Shutdown();
     final ByteArrayOutputStream log = new ByteArrayOutputStream();
     final Faults faults = new Faults(NodeLog.open(configuration, log), Clock.SYSTEM, shutdown, condition::halt);
-    /** The limit of the node's container, and what the node has of it. */
-    volatile long limitBytes = 1L << 40;
-    volatile long usedBytes;
-    final ProcessMemory processMemory = new ProcessMemory(() -> limitBytes, () -> usedBytes, () -> { }, Clock.SYSTEM);
+    final MemoryBudget budget = new MemoryBudget(configuration, null, Clock.SYSTEM);
     final ClientRegistry registry;
     final CommandTable<NodeCall> table;
     final Statistics statistics;
@@ -140,7 +138,9 @@ final class LoopFixture implements AutoCloseable {
         UnitLog units = unitLog.apply(keyspace);
         Users users = new Users(this::table, () -> false, new AclLog(() -> 128));
         registry = new ClientRegistry(
-                new ClientLimits(configuration, processMemory), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+                new ClientLimits(configuration, budget), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+        condition.budget(budget);
+        budget.count(MemoryPart.CLIENTS, registry::bufferBytes);
         PauseBarrier barrier = new PauseBarrier(keyspace);
         BusyScripts busyScripts = new BusyScripts(condition, keyspace);
         List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);

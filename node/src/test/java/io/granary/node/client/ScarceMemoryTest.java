@@ -3,6 +3,9 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.client.LoopFixture.Peer;
+import io.granary.node.config.BadValueException;
+import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
 import io.granary.resp.RequestEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -11,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What clients see of a node that has only the reserve of its container left. */
+/** What clients see of a node that has only the reserve of its budget left. */
 class ScarceMemoryTest {
 
     private static final int KB = 1024;
@@ -24,10 +27,10 @@ class ScarceMemoryTest {
     }
 
     @BeforeEach
-    void fill() {
-        loop.limitBytes = 16 * KB * KB;
-        loop.usedBytes = loop.limitBytes;
-        assertThat(loop.processMemory.scarcity()).isNotNull();
+    void fill() throws BadValueException {
+        loop.budget.count(MemoryPart.DATA, () -> 15 * KB * KB + 1);
+        loop.configuration.set(List.of("memory-limit", "16mb"), true);
+        assertThat(loop.budget.pressure()).isEqualTo(MemoryPressure.SHORT);
     }
 
     @AfterEach
@@ -65,7 +68,7 @@ class ScarceMemoryTest {
     void aBurstOfSmallBuffersDoesNotWaitForTheRegularCheck() {
         List<Peer> clients = Stream.generate(loop::connect).limit(20).toList();
         clients.forEach(client -> client.send(request("MULTI") + request("SET", "key", "x".repeat(50 * KB))));
-        assertThat(clients).filteredOn(client -> client.channel().isOpen()).as("a quarter of the reserve stays").hasSize(5);
+        assertThat(clients).filteredOn(client -> client.channel().isOpen()).as("half of the reserve").hasSize(10);
     }
 
     @Test
@@ -78,7 +81,7 @@ class ScarceMemoryTest {
         Peer modest = loop.connect();
         modest.send(request("MULTI") + request("SET", "key", "x"));
         loop.registry.evictClients();
-        assertThat(clients).filteredOn(client -> client.channel().isOpen()).as("half of the reserve stays").hasSize(10);
+        assertThat(clients).filteredOn(client -> client.channel().isOpen()).as("a quarter of the reserve").hasSize(5);
         assertThat(modest.send(request("EXEC"))).isEqualTo("*1\r\n+OK\r\n");
     }
 }

@@ -11,7 +11,7 @@ import io.granary.node.client.ClientRegistry;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.Shutdown;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
@@ -33,7 +33,7 @@ class TrackingLocksTest {
         Users users = new Users(() -> new CommandTable<>(DataCommands.FAMILIES), () -> false, new AclLog(() -> 128));
         Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
         return new ClientRegistry(
-                new ClientLimits(configuration, ProcessMemory.unlimited()), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+                new ClientLimits(configuration, MemoryBudget.unlimited()), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
     }
 
     /** A flush holds a lock while it asks how many clients there are. */

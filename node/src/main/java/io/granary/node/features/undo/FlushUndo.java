@@ -20,6 +20,7 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -44,8 +45,6 @@ public final class FlushUndo implements NodeFeature {
 
     /** The node gives the keys up when less than this part of the machine's memory is available. */
     private static final int SPARE_SHARE = 16;
-    /** In a container, the keys go so long before requests are refused. Clients go on writing until the keys are freed. */
-    private static final long MARGIN_BYTES = 48L << 20;
     /**
      * Above this part of the machine's memory, or above {@code maxmemory}, the node keeps only the largest flush. Some programs flush again
      * and again.
@@ -226,7 +225,7 @@ public final class FlushUndo implements NodeFeature {
     private boolean isMemoryNeeded() {
         long region = keyspace.memory().size();
         return condition.loading() || condition.awaitsData() || availableBytes.getAsLong() < memoryBytes / SPARE_SHARE
-                || !condition.processMemory().hasRoom(Math.min(MARGIN_BYTES, flushed.bytes()))
+                || condition.budget().pressure().reaches(MemoryPressure.LOW)
                 || keyspace.memory().pageBytes() > region - region / 4;
     }
 

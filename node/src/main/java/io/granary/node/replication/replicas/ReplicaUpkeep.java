@@ -2,7 +2,8 @@ package io.granary.node.replication.replicas;
 
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
-import io.granary.node.process.ProcessMemory;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
@@ -23,7 +24,7 @@ final class ReplicaUpkeep {
     private final Backlog backlog;
     private final GoodReplicas good;
     private final WriteThrottle throttle;
-    private final ProcessMemory memory;
+    private final MemoryBudget memory;
     private final Clock clock;
     private final NodeLog log;
     private long seconds;
@@ -31,7 +32,7 @@ final class ReplicaUpkeep {
 
     ReplicaUpkeep(
             ReplicaLinks links, ReplicaSettings settings, StreamRequests requests, FullSyncs fullSyncs, SlowReplicas slow,
-            SyncCounts counts, Backlog backlog, GoodReplicas good, WriteThrottle throttle, ProcessMemory memory, Clock clock, NodeLog log) {
+            SyncCounts counts, Backlog backlog, GoodReplicas good, WriteThrottle throttle, MemoryBudget memory, Clock clock, NodeLog log) {
         this.links = links;
         this.settings = settings;
         this.requests = requests;
@@ -66,7 +67,7 @@ final class ReplicaUpkeep {
         if (limit.hard() != 0 && waiting > limit.hard()) {
             dropIfSlow(link, limit);
         }
-        if (waiting > settings.backlogBytes() && !link.isGone() && memory.refusesChanges(waiting) && link.drop()) {
+        if (waiting > settings.backlogBytes() && !link.isGone() && memory.mustGiveWay(MemoryPart.LOG, waiting) && link.drop()) {
             // a higher limit would not help, so the problem replica-slow must not learn of these bytes
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();

@@ -90,7 +90,7 @@ public final class Replicas {
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
         upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good,
-                new WriteThrottle(history, settings, condition, counts, clock), condition.processMemory(), clock, log);
+                new WriteThrottle(history, settings, condition, counts, clock), condition.budget(), clock, log);
         history.onMore(this::streamed);
         snapshots.onEnd(fullSyncs::look);
         keyspace.onFlush(database -> {

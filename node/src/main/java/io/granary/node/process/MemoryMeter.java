@@ -1,0 +1,14 @@
+package io.granary.node.process;
+
+/** What the system knows about the memory of a node that has a process for itself. From any thread. */
+public interface MemoryMeter {
+
+    /** The limit that the system enforces, which may change; the highest number for none. */
+    long limitBytes();
+
+    /** The memory that counts towards a limit, which may be lower than that of the system; 0 where the system does not tell. */
+    long usedBytes(long limitBytes);
+
+    /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
+    void release(long worthwhileBytes);
+}

@@ -1,0 +1,180 @@
+package io.granary.node.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.config.BadValueException;
+import io.granary.node.config.Configuration;
+import io.granary.node.system.Clock;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The budget of a server in a container of 1 GB, whose JVM takes 140 MB. */
+class MemoryBudgetTest {
+
+    private static final long MB = 1 << 20;
+
+    private final Map<MemoryPart, Long> partsMb = new EnumMap<>(MemoryPart.class);
+    private final Container container = new Container();
+    private final Configuration configuration = Configuration.of("--maxmemory", "auto");
+    private final MemoryBudget budget = new MemoryBudget(configuration, container, container);
+
+    private final class Container implements MemoryMeter, Clock {
+        long limitBytes = 1024 * MB;
+        long jvmMb = 140;
+        long freedMb;
+        long nowMs;
+        int measurements;
+        int releases;
+
+        @Override
+        public long limitBytes() {
+            return limitBytes;
+        }
+
+        @Override
+        public long usedBytes(long limit) {
+            measurements++;
+            return (jvmMb + freedMb + partsMb.values().stream().mapToLong(mb -> mb).sum()) * MB;
+        }
+
+        @Override
+        public void release(long worthwhileBytes) {
+            releases++;
+            freedMb = 0;
+        }
+
+        @Override
+        public long unixMs() {
+            return nowMs;
+        }
+
+        @Override
+        public long unixMicros() {
+            return nowMs * 1000;
+        }
+
+        @Override
+        public long nanos() {
+            return nowMs * 1_000_000;
+        }
+    }
+
+    @BeforeEach
+    void fill() {
+        for (MemoryPart part : MemoryPart.values()) {
+            budget.count(part, () -> partsMb.getOrDefault(part, 0L) * MB);
+        }
+        take(MemoryPart.DATA, 770);
+        take(MemoryPart.GAPS, 30);
+    }
+
+    private MemoryPressure take(MemoryPart part, long mb) {
+        partsMb.put(part, mb);
+        return budget.recount();
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < 10 * seconds; i++) {
+            container.nowMs += 100;
+            budget.tick();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"128, 16", "256, 80", "1024, 771", "2048, 1638", "8192, 6553"})
+    void autoFollowsTheLimitOfTheContainer(long limitMb, long dataMb) {
+        container.limitBytes = limitMb * MB;
+        pass(1);
+        long bytes = configuration.number("maxmemory").value();
+        assertThat(bytes / MB).isEqualTo(dataMb);
+        assertThat(configuration.matching(List.of("maxmemory"))).containsValue(Long.toString(bytes));
+        assertThat(MemoryBudget.dataBytes(MemoryBudget.limitFor(bytes))).isGreaterThanOrEqualTo(bytes);
+    }
+
+    @Test
+    void theLowerOfBothLimitsApplies() throws BadValueException {
+        configuration.set(List.of("memory-limit", "2gb"), true);
+        assertThat(budget.limitBytes()).isEqualTo(1024 * MB);
+        configuration.set(List.of("memory-limit", "512mb"), true);
+        assertThat(budget.limitBytes()).isEqualTo(512 * MB);
+        assertThat(budget.pressure()).isEqualTo(MemoryPressure.FULL);
+    }
+
+    @Test
+    void withoutALimitNothingIsRefusedOrMeasured() {
+        container.limitBytes = Long.MAX_VALUE;
+        pass(1);
+        container.measurements = 0;
+        assertThat(take(MemoryPart.LOG, 1 << 20)).isEqualTo(MemoryPressure.NONE);
+        assertThat(budget.refuses(MB * MB) || budget.mustGiveWay(MemoryPart.LOG, MB * MB)).isFalse();
+        assertThat(configuration.number("maxmemory").value()).isZero();
+        assertThat(container.measurements).isZero();
+    }
+
+    @Test
+    void thePressureRisesInStepsAndWakesItsListeners() {
+        List<MemoryPressure> seen = new ArrayList<>();
+        budget.onPressure(() -> seen.add(budget.pressure()));
+        assertThat(Stream.of(20, 21, 52, 53, 68, 69, 0).map(mb -> take(MemoryPart.LOG, mb).name()))
+                .containsExactly("NONE", "LOW", "LOW", "SHORT", "SHORT", "FULL", "NONE");
+        assertThat(seen).containsExactly(MemoryPressure.LOW, MemoryPressure.SHORT, MemoryPressure.FULL);
+    }
+
+    @Test
+    void theCauseGivesWayFirstAndASmallBufferNever() {
+        take(MemoryPart.LOG, 12);
+        take(MemoryPart.CLIENTS, 40);
+        assertThat(budget.mustGiveWay(MemoryPart.CLIENTS, 40 * MB)).isFalse();
+        take(MemoryPart.CLIENTS, 45);
+        assertThat(budget.mustGiveWay(MemoryPart.CLIENTS, 45 * MB)).isTrue();
+        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isFalse();
+        take(MemoryPart.CLIENTS, 60);
+        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isTrue();
+        assertThat(budget.mustGiveWay(MemoryPart.LOG, 8 * MB)).isFalse();
+    }
+
+    @Test
+    void neitherBuffersNorScriptsTakeTheRoomOfTheData() {
+        take(MemoryPart.CLIENTS, 60);
+        assertThat(budget.dataBytesMax()).isEqualTo((1024 - 48 - 140 - 30) * MB);
+        container.jvmMb = 300;
+        pass(1);
+        assertThat(budget.dataBytesMax()).isBetween(configuration.number("maxmemory").value(), 800 * MB);
+    }
+
+    @Test
+    void freedBuffersCauseNoRefusalAndARefusalShowsForAMinute() {
+        container.freedMb = 70;
+        container.nowMs += 100;
+        assertThat(budget.refuses(52 * MB) || budget.hasRefusedLately()).isFalse();
+        assertThat(budget.refuses(53 * MB)).isTrue();
+        pass(59);
+        assertThat(budget.hasRefusedLately()).isTrue();
+        pass(1);
+        assertThat(budget.hasRefusedLately()).isFalse();
+    }
+
+    @Test
+    void aMessageThatManySubscribersShareCountsOnce() {
+        budget.count(MemoryPart.CLIENTS, () -> 5000 * MB);
+        assertThat(budget.recount()).isEqualTo(MemoryPressure.NONE);
+    }
+
+    @Test
+    void writesDoNotMeasureAndLastingPressureReleasesOnceASecond() {
+        assertThat(take(MemoryPart.DATA, 800)).isEqualTo(MemoryPressure.LOW);
+        container.measurements = 0;
+        container.nowMs += 1000;
+        take(MemoryPart.DATA, 801);
+        assertThat(container.measurements).isZero();
+        pass(10);
+        assertThat(container.releases).isEqualTo(10);
+    }
+}
