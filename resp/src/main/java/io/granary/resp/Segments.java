@@ -26,7 +26,7 @@ public final class Segments {
     private Segments() {}
 
     public static byte getByte(MemorySegment bytes, long offset) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             return Checked.getByte(bytes, offset);
         }
         byte value = PlatformDependent.getByte(address(bytes, offset, Byte.BYTES));
@@ -35,7 +35,7 @@ public final class Segments {
     }
 
     public static short getShort(MemorySegment bytes, long offset) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             return Checked.getShort(bytes, offset);
         }
         short value = PlatformDependent.getShort(address(bytes, offset, Short.BYTES));
@@ -44,7 +44,7 @@ public final class Segments {
     }
 
     public static int getInt(MemorySegment bytes, long offset) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             return Checked.getInt(bytes, offset);
         }
         int value = PlatformDependent.getInt(address(bytes, offset, Integer.BYTES));
@@ -53,7 +53,7 @@ public final class Segments {
     }
 
     public static long getLong(MemorySegment bytes, long offset) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             return Checked.getLong(bytes, offset);
         }
         long value = PlatformDependent.getLong(address(bytes, offset, Long.BYTES));
@@ -62,7 +62,7 @@ public final class Segments {
     }
 
     public static void setByte(MemorySegment bytes, long offset, byte value) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             Checked.setByte(bytes, offset, value);
             return;
         }
@@ -71,7 +71,7 @@ public final class Segments {
     }
 
     public static void setShort(MemorySegment bytes, long offset, short value) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             Checked.setShort(bytes, offset, value);
             return;
         }
@@ -80,7 +80,7 @@ public final class Segments {
     }
 
     public static void setInt(MemorySegment bytes, long offset, int value) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             Checked.setInt(bytes, offset, value);
             return;
         }
@@ -89,7 +89,7 @@ public final class Segments {
     }
 
     public static void setLong(MemorySegment bytes, long offset, long value) {
-        if (bytes.getClass() != DIRECT) {
+        if (!isDirect(bytes)) {
             Checked.setLong(bytes, offset, value);
             return;
         }
@@ -99,13 +99,18 @@ public final class Segments {
 
     /** Copies bytes. The source and the target may overlap. */
     public static void copy(MemorySegment from, long fromOffset, MemorySegment to, long toOffset, long length) {
-        if (from.getClass() != DIRECT || to.getClass() != DIRECT || length < 0) {
+        if (!isDirect(from) || !isDirect(to) || length < 0) {
             Checked.copy(from, fromOffset, to, toOffset, length);
             return;
         }
         PlatformDependent.copyMemory(address(from, fromOffset, length), address(to, toOffset, length), length);
         reachabilityFence(from);
         reachabilityFence(to);
+    }
+
+    /** Takes an object, because the first compiler calls {@code getClass} of an interface through JNI, which takes 80 ns. */
+    private static boolean isDirect(Object segment) {
+        return segment.getClass() == DIRECT;
     }
 
     private static long address(MemorySegment bytes, long offset, long length) {
