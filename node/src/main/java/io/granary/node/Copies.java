@@ -14,6 +14,7 @@ import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.Saves;
 import io.granary.node.snapshot.SnapshotServices;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Timer;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.function.BooleanSupplier;
 
@@ -29,10 +30,11 @@ record Copies(
         NodeLog log = base.log();
         NodeCondition condition = base.condition();
         Keyspace keyspace = storage.keyspace();
+        Timer timer = (delayNanos, task) -> node.loops().afterNanos(delayNanos, task);
         Persistence persistence = new Persistence(
                 new SnapshotServices(
                         keyspace, clients.scripting().functions(), node::allocator, storage.memoryGuard()::policy, clock, base.faults(),
-                        Observability.demand(node::observability), storage.sourceVersion(), configuration),
+                        Observability.demand(node::observability), storage.sourceVersion(), storage.spools(), timer, configuration),
                 base.surroundings().disk(), log, configuration, () -> node.observability().changes(), storage::replicationPoint);
         ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log, base.threads());
         HistoryIds ids = new HistoryIds(base.names(), () -> {
@@ -50,8 +52,8 @@ record Copies(
             obsoleteFiles.add(appendOnlyFile);
         }
         Replicas replicas = new Replicas(
-                storage.history(), persistence.snapshots(), keyspace, condition, ids, clock, log, node::allocator, configuration,
-                new Replicas.Quorum(peers::view, replication::counted, node::gate));
+                storage.history(), persistence.snapshots(), storage.spools(), keyspace, condition, ids, clock, timer, log, node::allocator,
+                configuration, new Replicas.Quorum(peers::view, replication::counted, node::gate));
         PlannedFailover failover = new PlannedFailover(
                 replicas, replication, condition, storage.pauseBarrier(), peers.changes(), clock, log);
         Copies copies = new Copies(persistence, appendOnlyFile, obsoleteFiles, replication, replicas, failover);

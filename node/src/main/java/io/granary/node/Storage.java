@@ -10,6 +10,8 @@ import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.spool.SpoolFolder;
+import io.granary.node.spool.Spools;
 import io.granary.node.system.Machine;
 import io.granary.persistence.RdbOrigin;
 import io.granary.slots.keyspace.ActiveExpiry;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param expiry removes expired keys
  * @param history the replication log
+ * @param spools move what waits for slow readers to disk
  * @param propagation where changes are told: to the log, and to moves of slots
  * @param memoryGuard keeps the data below its limits
  * @param defrag gives back memory that the data no longer need
@@ -36,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param sourceVersion the highest version of a change for a source that the data or the log have had
  */
 record Storage(
-        NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Propagation propagation,
+        NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Spools spools, Propagation propagation,
         MemoryGuard memoryGuard, ActiveDefrag defrag, PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
 
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
@@ -70,8 +73,11 @@ record Storage(
         ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
         memoryGuard.afterEvictions(defrag::help);
         MemoryAdvice.follow(configuration.number("maxmemory"), base.log());
+        Spools spools = new Spools(
+                new SpoolFolder(base.surroundings().disk(), configuration::directory, keyspace::usedMemory, base.names()),
+                base.condition().budget(), allocator, base.faults(), base.clock(), base.log());
         return new Storage(
-                memory, keyspace, expiry, history, propagation, memoryGuard, defrag, new PauseBarrier(keyspace), new AtomicLong());
+                memory, keyspace, expiry, history, spools, propagation, memoryGuard, defrag, new PauseBarrier(keyspace), new AtomicLong());
     }
 
     private static void count(MemoryBudget budget, Keyspace keyspace, ReplicationLog history) {
@@ -80,7 +86,7 @@ record Storage(
         budget.count(MemoryPart.FLUSHED, keyspace.flushed()::bytes);
         budget.count(MemoryPart.SNAPSHOT, keyspace::snapshotBytes);
         budget.count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
-                - keyspace.usedMemory() - keyspace.flushed().bytes() - keyspace.snapshotBytes());
+                - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.bytes(MemoryPart.SNAPSHOT));
         budget.count(MemoryPart.LOG, history::memoryBytes);
     }
 
@@ -111,6 +117,7 @@ record Storage(
     @Override
     public void close() {
         memoryGuard.close();
+        spools.close();
         history.close();
         keyspace.close();
     }

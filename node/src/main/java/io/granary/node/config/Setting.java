@@ -10,8 +10,8 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
     private volatile String raw = "";
     /** The value before the first change that CONFIG REWRITE has not saved; null without such a change. */
     private volatile @Nullable String saved;
-    /** Whether the operator has set the value. Guarded by the monitor of the configuration. */
-    private boolean chosen;
+    /** Whether the operator has set the value. Changed under the monitor of the configuration. */
+    private volatile boolean chosen;
 
     Setting(Directive directive) {
         this.directive = directive;
@@ -51,6 +51,11 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
     final void assign(String value) {
         decode(value);
         raw = value;
+    }
+
+    /** Whether the operator has set the value. */
+    public final boolean isChosen() {
+        return chosen;
     }
 
     final void markChosen() {

@@ -68,7 +68,9 @@ public final class ReplicationSection implements InfoSection {
         tooSlow(out);
         history(out);
         out.field("repl_buffer_limit", replicas.outputLimit().hard())
-                .field("repl_throttled_ms", replicas.counts().throttledMs());
+                .field("repl_throttled_ms", replicas.counts().throttledMs())
+                .field("spool_disk_bytes", replicas.spools().diskBytes())
+                .field("spool_written_bytes", replicas.spools().writtenBytes());
         distant(out);
     }
 

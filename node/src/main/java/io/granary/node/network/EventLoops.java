@@ -193,7 +193,9 @@ public final class EventLoops implements AutoCloseable {
 
     /** As {@link #after}. A transport may round the delay up to a millisecond. */
     public void afterNanos(long delayNanos, Runnable task) {
-        choreLoop.schedule(() -> timed(task), delayNanos, TimeUnit.NANOSECONDS);
+        if (!choreLoop.isShuttingDown()) {
+            choreLoop.schedule(() -> timed(task), delayNanos, TimeUnit.NANOSECONDS);
+        }
     }
 
     /** Reports changes that no command has made to blocked clients and replicas. On the event loop of {@link #every}. */

@@ -30,6 +30,11 @@ public final class LogReader implements AutoCloseable {
         return offset;
     }
 
+    /** The offset at which the log ends. From any thread. */
+    public long end() {
+        return log.offset();
+    }
+
     /** The number of bytes that were not read yet. From any thread. */
     public long behind() {
         return Math.max(0, log.offset() - offset);

@@ -93,6 +93,7 @@ final class Export implements Runnable {
     /** Whether the connection had ended before this thread closed it. */
     private boolean hungUp;
     private volatile @Nullable NodeConnection connection;
+    private volatile @Nullable SlotExportQueue queue;
     private volatile @Nullable End givenUp;
     /** When it was given up; only valid if it was. */
     private volatile long givenUpNanos;
@@ -118,6 +119,12 @@ final class Export implements Runnable {
     }
 
     // ---- from any thread
+
+    /** The memory of what waits to be sent. */
+    long memoryBytes() {
+        SlotExportQueue now = queue;
+        return now == null ? 0 : now.memoryBytes();
+    }
 
     /** Ends the migration. Returns false if it ends already, or if the slots are already granted. */
     boolean giveUp(JobState state, String why) {
@@ -283,9 +290,10 @@ final class Export implements Runnable {
             // a server that this cluster follows may have renewed a key that has expired here
             boolean sendsExpired = services.keyspace().hasCopy();
             SlotExportQueue outflow = new SlotExportQueue(
-                    services.allocator().get(), settings::outputBytes, services.condition().budget(),
+                    services.allocator().get(), settings::outputBytes, services.replicas().spools(),
                     new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
                     sendsExpired, level, services.keyspace().newTrees());
+            queue = outflow;
             try {
                 stream(open, outflow);
             } finally {
@@ -433,7 +441,7 @@ final class Export implements Runnable {
 
     /** Sends everything in the queue. */
     private void drain(NodeConnection open, SlotExportQueue outflow) throws GivenUp, IOException {
-        for (ByteBuf next = outflow.next(); next != null; next = outflow.next()) {
+        for (ByteBuf next = next(outflow); next != null; next = next(outflow)) {
             waitsSinceNanos = services.clock().nanos() | 1;
             open.send(next);
             waitsSinceNanos = 0;
@@ -445,6 +453,17 @@ final class Export implements Runnable {
         if (broken != null) {
             throw new GivenUp(new End(JobState.FAILED, broken));
         }
+    }
+
+    private @Nullable ByteBuf next(SlotExportQueue outflow) throws GivenUp {
+        waitsSinceNanos = services.clock().nanos() | 1;
+        ByteBuf next;
+        while ((next = outflow.next()) == null && outflow.awaitsDisk()) {
+            requireGoingOn();
+            LockSupport.parkNanos(TURN_POLL_NANOS);
+        }
+        waitsSinceNanos = 0;
+        return next;
     }
 
     /** Repeats SYNC until the target is so close behind that the rest takes only a moment. Returns the target's epoch. */

@@ -78,7 +78,8 @@ final class RequestBlocks {
         used = end;
     }
 
-    private void retire() {
+    /** Ends the block that is being filled. */
+    void retire() {
         if (block != null) {
             full.add(block.writerIndex(used));
             fullBytes += used;

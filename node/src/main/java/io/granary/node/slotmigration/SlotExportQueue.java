@@ -5,6 +5,7 @@ import io.granary.modules.LoadPartsCommand;
 import io.granary.node.changes.Propagation;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
+import io.granary.node.spool.Spools;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.command.ByteKind;
@@ -29,6 +30,7 @@ import io.granary.slots.types.PackedParts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Limits.</b> The snapshot thread waits while more than {@value #READY_BYTES} bytes can be sent. It does not wait because of
  * changes that are held back, which only it can release. Writers cannot wait. If their changes exceed a limit, the queue is emptied and
  * accepts nothing more, and the migration fails. The parts of large values do not count as changes: one element may exceed the limit.
+ * If the node lacks memory, the oldest bytes of the queue and of the held changes go to disk ({@link SpooledRequests}).
  */
 final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower, AutoCloseable {
 
@@ -79,6 +82,18 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     /** Changes of the slot whose records are being read. */
     private final RequestBlocks held;
 
+    private final SpooledRequests spooled;
+    private final SpooledRequests spooledHeld;
+    private final ArrayDeque<Insertion> insertions = new ArrayDeque<>();
+
+    /**
+     * The place of held changes that had gone to their spool.
+     *
+     * @param after so many bytes of {@link #spooled} come before them
+     * @param end they end after so many bytes of {@link #spooledHeld}
+     */
+    private record Insertion(long after, long end) {}
+
     /** A value in the form that nodes of all versions know. */
     private final NativeBytes known = NativeBytes.shared();
 
@@ -102,15 +117,17 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      * @param trees for the snapshot thread
      */
     SlotExportQueue(
-            ByteBufAllocator allocator, LongSupplier bytesMax, MemoryBudget memory, LastUse lastUse, boolean sendsExpired,
+            ByteBufAllocator allocator, LongSupplier bytesMax, Spools spools, LastUse lastUse, boolean sendsExpired,
             FeatureLevel level, Trees trees) {
         this.bytesMax = bytesMax;
-        this.memory = memory;
+        this.memory = spools.budget();
         this.lastUse = lastUse;
         this.sendsExpired = sendsExpired;
         this.blocks = new RequestBlocks(allocator);
         this.records = new RecordRequests(blocks, lastUse.unit());
         this.held = new RequestBlocks(allocator);
+        spooled = new SpooledRequests(this, blocks, this::seal, spools);
+        spooledHeld = new SpooledRequests(this, held, () -> { }, spools);
         this.largeValues = new LargeValues(level.includes(FeatureLevel.RELEASE_6), trees);
     }
 
@@ -138,6 +155,10 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         shownSlot = NO_SLOT;
         if (!closed && broken == null) {
             seal();
+            if (spooledHeld.takenBytes() > spooledHeld.sentBytes()) {
+                blocks.retire();
+                insertions.add(new Insertion(spooled.takenBytes() + blocks.bytes(), spooledHeld.takenBytes()));
+            }
             blocks.takeOver(held);
             count();
         }
@@ -229,8 +250,10 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
     /** Counts the bytes that wait, without those of an open request for records. */
     private void count() {
-        long sendable = blocks.bytes();
-        long now = sendable + held.bytes();
+        spooled.count();
+        spooledHeld.count();
+        long sendable = spooled.waitingBytes();
+        long now = sendable + spooledHeld.waitingBytes();
         if (waiting != now) {
             waiting = now;
         }
@@ -254,7 +277,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         long changes = waiting - ofLargeValues - READY_BYTES;
         if (most > 0 && changes > most) {
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
-        } else if (memory.mustGiveWay(MemoryPart.MOVES, changes)) {
+        } else if (memory.mustGiveWay(MemoryPart.MOVES, Math.min(changes, memoryBytes()))) {
             breakOff("no more changes can wait for the target, because " + memory.shortage());
         }
     }
@@ -437,15 +460,35 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         }
     }
 
-    /** The bytes that come next, or null when there are none; the caller releases them. */
-    synchronized @Nullable ByteBuf next() {
-        if (!blocks.hasFull()) {
-            seal();
-        }
-        ByteBuf next = blocks.next();
-        ofLargeValues = next == null ? 0 : Math.max(0, ofLargeValues - next.readableBytes());
-        count();
+    /** The bytes that come next, which the caller releases. Null if there are none, or if they are still on disk. */
+    @Nullable ByteBuf next() {
+        SpooledRequests from = origin();
+        ByteBuf next = broken == null ? from.spool().poll() : null;
+        sent(from, next == null ? 0 : next.readableBytes());
         return next;
+    }
+
+    private synchronized SpooledRequests origin() {
+        while (!insertions.isEmpty() && insertions.getFirst().end() == spooledHeld.sentBytes()) {
+            insertions.removeFirst();
+        }
+        return !insertions.isEmpty() && insertions.getFirst().after() == spooled.sentBytes() ? spooledHeld : spooled;
+    }
+
+    private synchronized void sent(SpooledRequests from, int bytes) {
+        from.sent(bytes);
+        ofLargeValues = Math.max(0, ofLargeValues - bytes);
+        count();
+        String failure = from.spool().failure();
+        if (failure != null && broken == null) {
+            breakOff(failure);
+        }
+    }
+
+    /** Whether bytes will come from a spool, although {@link #next} has returned null. */
+    synchronized boolean awaitsDisk() {
+        SpooledRequests from = origin();
+        return broken == null && from.takenBytes() > from.sentBytes();
     }
 
     /** The number of records that were added since the last call. */
@@ -465,6 +508,11 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         return waiting;
     }
 
+    /** The part of {@link #waiting} that is not on disk. From any thread. */
+    long memoryBytes() {
+        return broken == null ? waiting - spooled.spool().diskBytes() - spooledHeld.spool().diskBytes() : 0;
+    }
+
     /** Why the queue has failed, or null. From any thread. */
     @Nullable String broken() {
         return broken;
@@ -479,7 +527,13 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
     /** Accepts nothing more. Called by the snapshot thread. */
     @Override
-    public synchronized void close() {
+    public void close() {
+        spooled.spool().close();
+        spooledHeld.spool().close();
+        closeBlocks();
+    }
+
+    private synchronized void closeBlocks() {
         closed = true;
         known.close();
         free();

@@ -7,6 +7,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoSection;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.snapshot.OpenImports;
 import io.granary.slots.command.Command;
 import java.io.IOException;
@@ -71,6 +72,8 @@ public final class SlotMigrations implements AutoCloseable {
         imported = new ImportedSlots(services, steps);
         grants = new GrantPoller(services, steps);
         workers = new Workers("slot-import-", IMPORT_THREADS, ThreadPriority.BACKGROUND, services.faults());
+        services.condition().budget().count(
+                MemoryPart.MOVES, () -> exports.isEmpty() ? 0 : exports.values().stream().mapToLong(Export::memoryBytes).sum());
         exporters = new Workers("slot-export-", EXPORTS_AT_ONCE, ThreadPriority.BACKGROUND, services.faults());
         handOvers = new Workers("slot-hand-over-", HAND_OVER_THREADS, ThreadPriority.PROMPT, services.faults());
         requested = new RequestedImports(services, steps, jobs, workers);

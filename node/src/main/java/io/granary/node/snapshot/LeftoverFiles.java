@@ -1,6 +1,7 @@
 package io.granary.node.snapshot;
 
 import io.granary.node.log.NodeLog;
+import io.granary.node.spool.SpoolFolder;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -27,12 +28,14 @@ final class LeftoverFiles {
 
     /** Removes the files of processes that have ended. Call this before the first save of this process. */
     static void remove(Path folder, NodeLog log) {
-        try (DirectoryStream<Path> found = Files.newDirectoryStream(folder, "temp-*.rdb")) {
+        try (DirectoryStream<Path> found = Files.newDirectoryStream(folder, "temp-*")) {
             for (Path file : found) {
                 Matcher name = NAME.matcher(file.getFileName().toString());
                 if (name.matches() && hasEnded(Long.parseLong(name.group(1)))) {
                     Files.deleteIfExists(file);
                     log.notice("Removed " + file.getFileName() + ", which a process that was killed has left behind");
+                } else if (file.getFileName().toString().startsWith(SpoolFolder.PREFIX)) {
+                    Files.deleteIfExists(file);
                 }
             }
         } catch (IOException failure) {

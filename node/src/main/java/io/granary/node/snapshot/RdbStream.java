@@ -54,7 +54,6 @@ public final class RdbStream {
     /** The most bytes of records that a step reads. The copies are full before that. */
     private static final long STEP_BYTES = 64 * 1024;
     private static final long CUT_WAIT_SECONDS = 5;
-    private static final String NO_MEMORY = "no memory is left for what writers change while the snapshot is made";
 
     private final SnapshotServices services;
     private final RdbForm form;
@@ -109,6 +108,11 @@ public final class RdbStream {
         }
     }
 
+    /** The sink may keep the snapshot waiting. The interrupt gets its own thread, because it waits for a write to a disk that hangs. */
+    private void abortSoon() {
+        services.faults().threads().start("snapshot-abort", this::abort);
+    }
+
     /**
      * How many keys have been written so far, of {@link #keysAtTheCut}. The total can be lower if writers have removed expired
      * keys.
@@ -135,6 +139,12 @@ public final class RdbStream {
     long copiedBytes() {
         RecordCopies now = copies;
         return now == null ? 0 : now.bytes() + services.keyspace().snapshotBytes();
+    }
+
+    /** The memory of the writers' copies, in bytes. Takes no lock. */
+    long waitingBytes() {
+        RecordCopies now = copies;
+        return now == null ? 0 : now.movableBytes();
     }
 
     /** The highest value of {@link #copiedBytes} so far. */
@@ -174,7 +184,13 @@ public final class RdbStream {
      */
     private void fail(ChunkSink sink, Throwable reason) {
         cutTaken.countDown();
-        sink.failed(reason);
+        String missing = copies == null ? null : copies.failure();
+        synchronized (this) {
+            // a late interrupt must not hit the sink while it cleans up
+            interruptible = null;
+            Thread.interrupted();
+        }
+        sink.failed(missing == null ? reason : new IOException(missing));
     }
 
     private static InterruptedException givenUp() {
@@ -184,7 +200,7 @@ public final class RdbStream {
     private void write(Supplier<ReplicationPoint> atTheCut, ChunkSink sink) throws IOException, InterruptedException {
         SinkChannel channel = new SinkChannel(services.allocator(), sink);
         try (LargeValues largeValues = new LargeValues();
-                RecordCopies taken = new RecordCopies(services.keyspace(), largeValues);
+                RecordCopies taken = new RecordCopies(services, largeValues, this::abortSoon);
                 SnapshotWriter out = writer(channel)) {
             writer = out;
             copies = taken;
@@ -283,8 +299,8 @@ public final class RdbStream {
             more = step(walk);
             treeBytesMost = Math.max(treeBytesMost, services.keyspace().snapshotBytes());
             taken.take(this::encode);
-            if (taken.exhausted()) {
-                throw new IOException(NO_MEMORY);
+            if (taken.failure() != null) {
+                throw new IOException(taken.failure());
             }
             taken.room(pace.rest());
         }
@@ -299,7 +315,7 @@ public final class RdbStream {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (MemoryExhaustedException _) {
-            throw new IOException(NO_MEMORY);
+            throw new IOException(RecordCopies.NO_MEMORY);
         }
     }
 

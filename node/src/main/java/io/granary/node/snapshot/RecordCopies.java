@@ -1,5 +1,8 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
+import io.granary.node.spool.Spool;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.LargeValueVisitor;
 import io.granary.slots.keyspace.NotedKeys;
@@ -7,10 +10,13 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.SnapshotVisitor;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.netty.buffer.ByteBuf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Copies of records that a snapshot has read but not encoded yet. They are copied under the locks of their slots, and encoded without
@@ -20,15 +26,20 @@ import java.util.ArrayDeque;
  * encodes it. Writers copy a record before they change it, into blocks that they share. They cannot wait, so the snapshot thread
  * encodes their copies before it reads more records. So the copies take as much memory as writers change during one step of the
  * snapshot and the transfer to its sink. They never take more than all data at the moment of the snapshot, because each record is
- * copied once. The blocks do not count as {@code used_memory}.
+ * copied once. The blocks do not count as {@code used_memory}. If the node lacks memory, they go to disk ({@link Spool}). Old parts of
+ * large values cannot, so writers slow down for them. If neither helps, the snapshot fails.
  *
  * <pre>
  * a copy: expiry (8) value length (4) key length (4) access clock (3) type and encoding (1) database (4) limit (8) key value,
  *         up to a multiple of 8
  * </pre>
  */
-final class RecordCopies implements SnapshotVisitor, AutoCloseable {
+final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable {
 
+    static final String NO_MEMORY = "no memory is left for what writers change while the snapshot is made";
+
+    /** Nobody tells when old parts of large values pile up, so they are checked at this interval. */
+    private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int WRITTEN_BYTES = 64 * 1024;
     /** A longer string is read where it is stored. */
     private static final int STRING_BYTES_MAX = 1 << 20;
@@ -37,6 +48,9 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+    private final SnapshotServices services;
+    private final Spool spool;
+    private final Runnable onFailure;
     private final Heap heap;
     private final MemorySegment memory;
     private final Thread walker;
@@ -52,10 +66,11 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
     /** The block that writers copy into, or null. Guarded by this. */
     private Block written;
 
-    private long bytes;
+    private volatile long bytes;
     private long bytesMost;
     private volatile boolean writersWait;
-    private volatile boolean exhausted;
+    private volatile boolean closed;
+    private final AtomicReference<String> failure = new AtomicReference<>();
 
     /** Whether a large value is being written. All copies have to wait for its end. */
     private boolean held;
@@ -83,13 +98,40 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
      * Belongs to the thread that calls this constructor: the snapshot thread, which also takes the copies.
      *
      * @param largeValues reads large values directly, without a copy
+     * @param onFailure called once, on any thread, while locks may be held
      */
-    RecordCopies(Keyspace keyspace, LargeValueVisitor largeValues) {
+    RecordCopies(SnapshotServices services, LargeValueVisitor largeValues, Runnable onFailure) {
+        Keyspace keyspace = services.keyspace();
+        this.services = services;
+        this.onFailure = onFailure;
         this.largeValues = largeValues;
         heap = new Heap(keyspace.memory());
         memory = keyspace.memory().segment();
         walker = Thread.currentThread();
         walked = block(Pace.Purpose.SNAPSHOT.turnBytesMax);
+        spool = services.spools().open(this);
+        watch();
+    }
+
+    private void watch() {
+        if (!closed && services.spools().budget().isLimited()) {
+            check();
+            services.timer().after(WATCH_NANOS, this::watch);
+        }
+    }
+
+    private void check() {
+        spool.check();
+        MemoryBudget budget = services.spools().budget();
+        if (budget.mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
+            fail(NO_MEMORY + ", because " + budget.shortage());
+        }
+    }
+
+    private void fail(String reason) {
+        if (failure.compareAndSet(null, reason)) {
+            onFailure.run();
+        }
     }
 
     private Block block(long size) {
@@ -100,7 +142,7 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
 
     @Override
     public boolean ready() {
-        return !exhausted && (held || walked.used < room && !writersWait);
+        return failure.get() == null && (held || walked.used < room && !writersWait);
     }
 
     @Override
@@ -115,6 +157,10 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
 
     @Override
     public void visit(int database, SlotStore store, NotedKeys notes, long record) {
+        if (failure.get() != null) {
+            return;
+        }
+        long before = bytes;
         int keyLength = store.keyLength(record);
         long length = keyLength + store.valueLength(record);
         long size = HEAD_BYTES + length + 7 & -8;
@@ -128,7 +174,10 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
                 visitAmongOthers(database, store, notes, record, size);
             }
         } catch (MemoryExhaustedException _) {
-            exhausted = true;
+            fail(NO_MEMORY);
+        }
+        if (bytes > before && Thread.currentThread() != walker) {
+            check();
         }
     }
 
@@ -174,9 +223,48 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
         MemorySegment.copy(memory, store.valueOffset(record), memory, at + HEAD_BYTES + keyLength, valueLength);
     }
 
-    private void count(long added) {
+    private synchronized void count(long added) {
         bytes += added;
         bytesMost = Math.max(bytesMost, bytes);
+    }
+
+    // ---- for the spool ----
+
+    @Override
+    public ByteBuf next() {
+        Block block = nextInMemory();
+        if (block == null) {
+            return null;
+        }
+        try {
+            return services.allocator().directBuffer(Math.toIntExact(block.used))
+                    .writeBytes(memory.asSlice(block.start, block.used).asByteBuffer());
+        } finally {
+            free(block);
+        }
+    }
+
+    @Override
+    public long movableBytes() {
+        return bytes;
+    }
+
+    @Override
+    public long fixedBytes() {
+        return services.keyspace().snapshotBytes();
+    }
+
+    /** The data are the limit, because each record is copied once. */
+    @Override
+    public long diskBytesMax() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public void wakeReader() {
+        if (spool.failure() != null) {
+            fail(spool.failure());
+        }
     }
 
     // ---- on the thread that walks, without a lock ----
@@ -192,13 +280,13 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
     }
 
     /** Passes all copies on, unless they have to wait. */
-    <E extends Exception> void take(Taker<E> taker) throws E {
+    <E extends Exception> void take(Taker<E> taker) throws E, InterruptedException {
         if (held) {
             return;
         }
         hand(walked, taker);
         walked.used = 0;
-        for (Block next = next(); next != null; next = next()) {
+        for (Block next = nextToEncode(); next != null; next = nextToEncode()) {
             try {
                 hand(next, taker);
             } finally {
@@ -207,12 +295,32 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
         }
     }
 
-    /** Whether the memory for a copy was missing. Then the snapshot is incomplete. */
-    boolean exhausted() {
-        return exhausted;
+    /** Why copies are missing, so that the snapshot is incomplete; null if none is. */
+    String failure() {
+        return spool.failure() == null ? failure.get() : spool.failure();
     }
 
-    private synchronized Block next() {
+    /** The copies have no order, so those in memory come first. */
+    private Block nextToEncode() throws InterruptedException {
+        Block block = nextInMemory();
+        ByteBuf spooled = block == null ? spool.take() : null;
+        if (spooled == null) {
+            return block;
+        }
+        try {
+            block = block(spooled.readableBytes());
+            block.used = block.bytes;
+            spooled.readBytes(memory.asSlice(block.start, block.used).asByteBuffer());
+            count(block.bytes);
+        } catch (MemoryExhaustedException _) {
+            fail(NO_MEMORY);
+        } finally {
+            spooled.release();
+        }
+        return block;
+    }
+
+    private synchronized Block nextInMemory() {
         Block next = full.poll();
         if (next == null) {
             next = written;
@@ -253,7 +361,14 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
 
     /** Frees the remaining copies. Call this after the snapshot thread has read all records, so that no new copies are made. */
     @Override
-    public synchronized void close() {
+    public void close() {
+        closed = true;
+        spool.close();
+        freeAll();
+    }
+
+    private synchronized void freeAll() {
+        bytes = 0;
         heap.free(walked.start);
         full.forEach(block -> heap.free(block.start));
         full.clear();

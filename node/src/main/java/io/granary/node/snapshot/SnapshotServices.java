@@ -5,7 +5,9 @@ import io.granary.node.config.CollectionSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.fault.Faults;
+import io.granary.node.spool.Spools;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Timer;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -21,6 +23,8 @@ public final class SnapshotServices {
     private final Keyspace keyspace;
     private final FunctionStore functions;
     private final Supplier<ByteBufAllocator> allocator;
+    private final Spools spools;
+    private final Timer timer;
     private final Clock clock;
     private final Faults faults;
     private final BooleanSetting packs;
@@ -45,7 +49,9 @@ public final class SnapshotServices {
      */
     public SnapshotServices(
             Keyspace keyspace, FunctionStore functions, Supplier<ByteBufAllocator> allocator, Supplier<EvictionPolicy> policy, Clock clock,
-            Faults faults, Demand demand, AtomicLong sourceVersion, Configuration configuration) {
+            Faults faults, Demand demand, AtomicLong sourceVersion, Spools spools, Timer timer, Configuration configuration) {
+        this.spools = spools;
+        this.timer = timer;
         this.sourceVersion = sourceVersion;
         this.keyspace = keyspace;
         this.functions = functions;
@@ -92,6 +98,14 @@ public final class SnapshotServices {
     void record(OpenImports open, Supplier<SlotSet> owned) {
         imports = open;
         ownedSlots = owned;
+    }
+
+    Spools spools() {
+        return spools;
+    }
+
+    Timer timer() {
+        return timer;
     }
 
     Clock clock() {

@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.process.MemoryPart;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.SlotSet;
 import java.util.List;
@@ -35,6 +36,10 @@ public final class Snapshots implements AutoCloseable {
     public Snapshots(SnapshotServices services) {
         this.services = services;
         threads = services.faults().threads().with(ThreadPriority.BACKGROUND);
+        services.spools().budget().count(MemoryPart.SNAPSHOT, () -> {
+            RdbStream stream = current;
+            return stream == null ? 0 : stream.waitingBytes();
+        });
     }
 
     /** Lets snapshots name the imports and the slots of a node in a cluster, and tells it of the imports in the snapshots that it loads. */

@@ -14,7 +14,7 @@ import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamException;
-import io.granary.node.process.MemoryBudget;
+import io.granary.node.spool.TestSpools;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestLimits;
@@ -63,7 +63,7 @@ class SlotExportQueueTest {
     private final Keyspace target = keyspace();
     private long changeBytesMax;
     private final SlotExportQueue outflow = new SlotExportQueue(
-            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, MemoryBudget.unlimited(), USE, false, FeatureLevel.BASE,
+            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, TestSpools.withoutDisk(), USE, false, FeatureLevel.BASE,
             source.newTrees());
 
     private static Keyspace keyspace() {

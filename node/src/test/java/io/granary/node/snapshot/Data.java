@@ -5,6 +5,7 @@ import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.scripting.Functions;
+import io.granary.node.spool.TestSpools;
 import io.granary.node.system.Clock;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.Slot;
@@ -58,7 +59,7 @@ final class Data implements AutoCloseable {
                     public long waitNanos() {
                         return 0;
                     }
-                }, new AtomicLong(), configuration);
+                }, new AtomicLong(), TestSpools.withoutDisk(), (_, _) -> { }, configuration);
     }
 
     void put(int database, String key, String value, long expiryMs) {

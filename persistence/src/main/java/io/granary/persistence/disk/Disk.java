@@ -113,6 +113,11 @@ public interface Disk {
         return new Space(directory.toFile().getUsableSpace(), directory.toFile().getTotalSpace());
     }
 
+    /** Whether the files of a directory take memory, as on a tmpfs. */
+    default boolean isMemory(Path directory) {
+        return false;
+    }
+
     /**
      * Locks a file against all other processes, and all other nodes in this process. Creates the file if necessary. Returns
      * empty if another one holds the lock.

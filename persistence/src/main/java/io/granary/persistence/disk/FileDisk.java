@@ -45,6 +45,17 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public boolean isMemory(Path directory) {
+        try {
+            String type = Files.getFileStore(directory).type();
+            return type.equals("tmpfs") || type.equals("ramfs");
+        } catch (IOException _) {
+            // the system has no /proc
+            return false;
+        }
+    }
+
+    @Override
     public boolean exists(Path file) {
         return Files.exists(file);
     }

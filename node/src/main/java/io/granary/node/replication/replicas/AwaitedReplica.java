@@ -1,6 +1,8 @@
 package io.granary.node.replication.replicas;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
@@ -9,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the log for a replica that has the data up to an offset and has not connected yet. Clients may write more than the backlog holds
- * before it does. The log is kept for a minute at most, and within the output limit of replicas.
+ * before it does. The log is kept for a minute at most, and within the output limit of replicas and the memory of the node.
  */
 public final class AwaitedReplica {
 
@@ -54,9 +56,10 @@ public final class AwaitedReplica {
     }
 
     /** Gives the log up if a limit is reached. */
-    synchronized void tick() {
+    synchronized void tick(MemoryBudget budget) {
         long bytesMax = settings.output().hard();
-        if (place != null && (clock.nanos() - sinceNanos > WAIT_NANOS || bytesMax > 0 && place.behind() > bytesMax)) {
+        if (place != null && (clock.nanos() - sinceNanos > WAIT_NANOS || bytesMax > 0 && place.behind() > bytesMax
+                || budget.mustGiveWay(MemoryPart.LOG, place.behind() - settings.backlogBytes()))) {
             release();
         }
     }

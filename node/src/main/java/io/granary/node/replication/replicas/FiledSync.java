@@ -11,9 +11,13 @@ import java.util.List;
  */
 final class FiledSync extends FullSync {
 
+    /** The bytes between two fsyncs. Dirty pages count for the memory limit of a container. */
+    private static final long SYNC_BYTES = 4 << 20;
+
     private final boolean filtered;
     private final ListpackDialect dialect;
     private SnapshotFile file;
+    private long syncedBytes;
 
     /** @param filtered whether the snapshot contains no keys */
     FiledSync(Replicas replicas, List<ReplicaLink> links, boolean filtered) {
@@ -38,6 +42,11 @@ final class FiledSync extends FullSync {
             }
             requireReplicas();
             file.write(bytes);
+            if (file.length() - syncedBytes >= SYNC_BYTES) {
+                syncedBytes = file.length();
+                file.sync();
+                replicas().spools().requireMemoryForFile(SYNC_BYTES);
+            }
         } finally {
             bytes.release();
         }

@@ -1,35 +1,41 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.node.replication.LogReader;
+import io.granary.node.spool.Spool;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * Sends the log to one replica, on the event loop of its connection, in rounds. A round begins when the socket has taken the
- * previous one. So bytes that have to wait are in the log, which all replicas share, and not in the buffer of the connection.
+ * previous one. So bytes that have to wait are in the log, which all replicas share, or on disk ({@link Spool}), and not in the
+ * buffer of the connection.
  */
 final class LogSender {
 
-    /** The length of a round in bytes, at most. */
+    /** A round ends with the block that reaches this length, in bytes. */
     private static final int ROUND_BYTES = 512 * 1024;
 
     private final Acknowledgements acknowledgements;
     private final SyncCounts counts;
     private final Channel channel;
-    private final Runnable onLost;
+    private final Consumer<String> onLost;
     private final SendGathering gathering;
     private final Runnable look = this::send;
     private volatile LogReader reader;
+    private volatile Spool spool;
+    /** The offset of the last byte that was passed to the connection. */
+    private volatile long offset;
     private volatile boolean closed;
     /** Whether this sender had nothing to send. Then the next writer wakes it. */
     private final AtomicBoolean idle = new AtomicBoolean();
     private boolean flushing;
     private boolean started;
 
-    /** @param onLost called when the history that this sender reads was dropped */
-    LogSender(Acknowledgements acknowledgements, SyncCounts counts, Channel channel, SendGathering gathering, Runnable onLost) {
+    /** @param onLost gets the reason when the next bytes are no longer there */
+    LogSender(Acknowledgements acknowledgements, SyncCounts counts, Channel channel, SendGathering gathering, Consumer<String> onLost) {
         this.acknowledgements = acknowledgements;
         this.counts = counts;
         this.channel = channel;
@@ -37,8 +43,10 @@ final class LogSender {
         this.onLost = onLost;
     }
 
-    /** Sets the position in the log at which {@link #start} begins. Call this on the event loop. */
-    void place(LogReader from) {
+    /** Sets the position in the log at which {@link #start} begins, and the spool that reads from there. Call this on the event loop. */
+    void place(LogReader from, Spool through) {
+        offset = from.offset();
+        spool = through;
         reader = from;
     }
 
@@ -53,7 +61,19 @@ final class LogSender {
     /** The number of bytes in the log that were not sent yet. Any thread may ask. */
     long behind() {
         LogReader at = reader;
-        return at == null ? 0 : at.behind();
+        return at == null ? 0 : Math.max(0, at.end() - offset);
+    }
+
+    /** The part of {@link #behind} that is on disk. Any thread may ask. */
+    long diskBytes() {
+        return reader == null ? 0 : spool.diskBytes();
+    }
+
+    /** As {@link Spool#check}. */
+    void checkSpool() {
+        if (reader != null) {
+            spool.check();
+        }
     }
 
     /**
@@ -63,18 +83,18 @@ final class LogSender {
      *     reply, so a read on the replica finds the write. The caller must hold no lock
      */
     void wake(boolean first) {
-        LogReader at = reader;
-        boolean more = at != null && idle.get() && (at.behind() > 0 || acknowledgements.asks());
+        boolean more = idle.get() && (behind() > 0 || acknowledgements.asks());
         if (more && idle.compareAndSet(true, false)) {
             if (first && channel.eventLoop().inEventLoop() && gathering.isCalm()) {
                 send();
             } else {
-                onLoop();
+                sendSoon();
             }
         }
     }
 
-    private void onLoop() {
+    /** Any thread may call this. */
+    void sendSoon() {
         if (!channel.eventLoop().isShuttingDown()) {
             channel.eventLoop().execute(look);
         }
@@ -82,27 +102,34 @@ final class LogSender {
 
     /** Sends a round, unless the previous one is still on its way. Call this on the event loop. */
     void send() {
+        if (!closed && reader != null && spool.failure() != null) {
+            onLost.accept(spool.failure());
+            return;
+        }
         if (flushing || !started || closed) {
             return;
         }
         acknowledgements.askForThoseWhoWait();
-        long from = reader.offset();
-        long to = from + reader.behind();
+        long from = offset;
+        long to = reader.end();
+        ByteBuf part = spool.poll();
+        if (part == null) {
+            if (!spool.awaitsDisk()) {
+                rest();
+            }
+            return;
+        }
         if (to > from && !acknowledgements.askedBetween(from, to)) {
             gathering.begin();
         }
-        ByteBuf part = reader.next(ROUND_BYTES);
-        if (part == null) {
-            rest();
-            return;
-        }
         int round = part.readableBytes();
         ByteBuf next;
-        while (round < ROUND_BYTES && (next = reader.next(ROUND_BYTES - round)) != null) {
+        while (round < ROUND_BYTES && (next = spool.poll()) != null) {
             channel.write(part, channel.voidPromise());
             part = next;
             round += next.readableBytes();
         }
+        offset = from + round;
         flushing = true;
         int bytes = round;
         ChannelFuture flushed = channel.writeAndFlush(part);
@@ -116,7 +143,7 @@ final class LogSender {
     private void sent(long from, int bytes) {
         flushing = false;
         counts.sent(bytes);
-        if (acknowledgements.askedBetween(from, reader.offset())) {
+        if (acknowledgements.askedBetween(from, offset)) {
             gathering.hurry();
         } else {
             gathering.written();
@@ -130,7 +157,7 @@ final class LogSender {
     /** Makes this sender idle, unless a writer has just appended bytes and has not seen that the sender is idle. */
     private void rest() {
         if (reader.lost()) {
-            onLost.run();
+            onLost.accept("its history was given up");
             return;
         }
         idle.set(true);
@@ -142,6 +169,7 @@ final class LogSender {
         closed = true;
         LogReader at = reader;
         if (at != null) {
+            spool.close();
             at.close();
         }
     }

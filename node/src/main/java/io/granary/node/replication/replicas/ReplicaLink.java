@@ -225,6 +225,10 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return account;
     }
 
+    boolean maySlowWriters() {
+        return replicas.settings().throttleLagNanos() != 0 && !terms.backup() && !account.isExempt();
+    }
+
     /** Whether writers have waited for this replica in the last seconds. */
     public boolean slowsWriters() {
         return account.hasWaitedRecently(replicas.nanos());
@@ -239,6 +243,23 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     @Override
     public long waitingBytes() {
         return sender.behind() + snapshotPendingBytes.get();
+    }
+
+    /** The part of {@link #waitingBytes} that is not on disk. */
+    long memoryBytes() {
+        // in this order, so that bytes that are fetched meanwhile are not too many
+        long diskBytes = sender.diskBytes();
+        return waitingBytes() - diskBytes;
+    }
+
+    /** The bytes that count for {@code client-output-buffer-limit}. */
+    long limitedBytes() {
+        return replicas.settings().limitsOnlyMemory() ? memoryBytes() : waitingBytes();
+    }
+
+    /** Moves waiting bytes to disk if they take too much memory. Any thread may call this. */
+    void checkSpool() {
+        sender.checkSpool();
     }
 
     /**
@@ -257,7 +278,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
 
     /** Whether the replica is further behind than the limit allows, now or for too long. */
     boolean tooSlow(OutputBufferLimits.Limit limit, long allowance) {
-        long waiting = waitingBytes();
+        long waiting = limitedBytes();
         if (limit.hard() != 0 && waiting > times(limit.hard(), allowance)) {
             return true;
         }
@@ -314,13 +335,6 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         }
     }
 
-    /** As {@link #onLoop}, after a delay. The task also runs if the connection has ended. */
-    void after(long nanos, Runnable task) {
-        if (!channel.eventLoop().isShuttingDown()) {
-            channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
-        }
-    }
-
     private ByteBuf buffer(byte[] bytes) {
         return channel.alloc().directBuffer(bytes.length).writeBytes(bytes);
     }
@@ -336,11 +350,15 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         }
     }
 
+    private void place(LogReader from) {
+        sender.place(from, replicas.spools().open(new UnsentLog(from, replicas.settings(), this::maySlowWriters, sender::sendSoon)));
+    }
+
     // ---- partial sync ----
 
     /** Continues from the offset of the replica. Call this on its event loop. */
     void goOn(LogReader from, String historyId) {
-        sender.place(from);
+        place(from);
         heardNanos = replicas.nanos();
         // at once, because no further bytes may follow for a while
         channel.writeAndFlush(
@@ -363,7 +381,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
             if (terms.snapshotOnly()) {
                 from.close();
             } else {
-                sender.place(from);
+                place(from);
             }
             if (!silent) {
                 channel.writeAndFlush(ascii("+FULLRESYNC " + historyId + ' ' + offset + "\r\n"), channel.voidPromise());
@@ -547,8 +565,9 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         sender.send();
     }
 
-    private void lost() {
-        replicas.log().notice("Disconnecting replica " + name() + ": its history was given up");
-        close();
+    private void lost(String reason) {
+        if (drop()) {
+            replicas.log().notice("Disconnecting replica " + name() + ": " + reason);
+        }
     }
 }

@@ -31,6 +31,7 @@ final class ReplicaSettings {
     private final TextSetting outputLimits;
     private final TextSetting folder;
     private volatile OutputBufferLimits.Limit output;
+    private volatile long fittedDataBytes;
 
     ReplicaSettings(Configuration configuration, LongSupplier dataBytes) {
         this.dataBytes = dataBytes;
@@ -56,7 +57,8 @@ final class ReplicaSettings {
 
     /** Lets the default limits follow the memory. For one thread at a time. */
     void fitBuffers() {
-        if (buffers.fit(dataBytes.getAsLong())) {
+        fittedDataBytes = dataBytes.getAsLong();
+        if (buffers.fit(fittedDataBytes)) {
             refreshOutput();
         }
     }
@@ -132,6 +134,16 @@ final class ReplicaSettings {
      */
     OutputBufferLimits.Limit output() {
         return output;
+    }
+
+    /** Whether bytes on disk do not count for {@link #output}. A limit that the operator has set applies to all bytes, as in Redis. */
+    boolean limitsOnlyMemory() {
+        return !outputLimits.isChosen();
+    }
+
+    /** How many bytes may wait on disk for a replica. Beyond the size of the data, a full sync is shorter. */
+    long diskBytesMax() {
+        return Math.max(fittedDataBytes, output.hard());
     }
 
     private long atLeastBacklog(long bytes) {

@@ -54,6 +54,7 @@ final class ReplicaUpkeep {
         long harmlessBytes = Math.min(settings.backlogBytes(), WriteThrottle.WAITING_BYTES_MIN);
         for (ReplicaLink link : links.all()) {
             if (link.waitingBytes() > harmlessBytes) {
+                link.checkSpool();
                 throttle.check(link);
                 limit(link);
             }
@@ -63,11 +64,11 @@ final class ReplicaUpkeep {
 
     private void limit(ReplicaLink link) {
         OutputBufferLimits.Limit limit = settings.output();
-        long waiting = link.waitingBytes();
-        if (limit.hard() != 0 && waiting > limit.hard()) {
+        long waiting = link.memoryBytes();
+        if (limit.hard() != 0 && link.limitedBytes() > limit.hard()) {
             dropIfSlow(link, limit);
         }
-        if (waiting > settings.backlogBytes() && !link.isGone() && memory.mustGiveWay(MemoryPart.LOG, waiting) && link.drop()) {
+        if (!link.isGone() && memory.mustGiveWay(MemoryPart.LOG, waiting - settings.backlogBytes()) && link.drop()) {
             // a higher limit would not help, so the problem replica-slow must not learn of these bytes
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();

@@ -13,7 +13,9 @@ import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.snapshot.Snapshots;
+import io.granary.node.spool.Spools;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Timer;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class Replicas {
 
     private final ReplicationLog history;
+    private final Spools spools;
     private final Clock clock;
     private final NodeLog log;
     private final Supplier<ByteBufAllocator> allocator;
@@ -67,9 +70,10 @@ public final class Replicas {
             Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before, Supplier<ReplyGate> gate) {}
 
     public Replicas(
-            ReplicationLog history, Snapshots snapshots, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
-            Clock clock, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts) {
+            ReplicationLog history, Snapshots snapshots, Spools spools, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
+            Clock clock, Timer timer, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts) {
         this.history = history;
+        this.spools = spools;
         this.condition = condition;
         this.clock = clock;
         this.log = log;
@@ -89,8 +93,10 @@ public final class Replicas {
         awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
+        WriteThrottle throttle = new WriteThrottle(history, settings, condition, counts, clock, timer);
+        spools.onCrowded(throttle::spoolGrew);
         upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good,
-                new WriteThrottle(history, settings, condition, counts, clock), condition.budget(), clock, log);
+                throttle, condition.budget(), clock, log);
         history.onMore(this::streamed);
         snapshots.onEnd(fullSyncs::look);
         keyspace.onFlush(database -> {
@@ -102,6 +108,10 @@ public final class Replicas {
 
     ReplicationLog history() {
         return history;
+    }
+
+    public Spools spools() {
+        return spools;
     }
 
     ReplicaSettings settings() {
@@ -150,7 +160,12 @@ public final class Replicas {
 
     /** How many bytes may wait for a distant replica; null if none is connected. */
     public OutputBufferLimits.@Nullable Limit distantLimit() {
-        return Arrays.stream(links.all()).anyMatch(link -> link.terms().distant()) ? settings.output() : null;
+        if (Arrays.stream(links.all()).noneMatch(link -> link.terms().distant())) {
+            return null;
+        }
+        OutputBufferLimits.Limit limit = settings.output();
+        long onDisk = settings.limitsOnlyMemory() && !spools.isRefused() ? settings.diskBytesMax() : 0;
+        return new OutputBufferLimits.Limit(limit.hard() + onDisk, limit.soft() + onDisk, limit.softSeconds());
     }
 
     /** The offsets that the replicas have acknowledged. */
@@ -353,7 +368,7 @@ public final class Replicas {
             link.account().exempt(!fitness(link).maySlowWriters());
         }
         upkeep.tick();
-        awaited.tick();
+        awaited.tick(condition.budget());
         quorum.look();
     }
 

@@ -42,6 +42,10 @@ final class SnapshotFile {
         }
     }
 
+    void sync() throws IOException {
+        channel.force(false);
+    }
+
     long length() {
         return length;
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Timer;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,6 +19,10 @@ import java.util.concurrent.TimeUnit;
  * The log may then grow a little more slowly than the replica applies it. If it grows faster, all writes wait for some milliseconds. So a
  * replica that is gigabytes behind after a full sync catches up without stopping the clients. The rate has a floor, because a sick
  * replica must not take its shard down.
+ *
+ * <h2>For the disk</h2>
+ * If memory is low, and a spool does not bring its bytes to disk fast enough, these bytes may grow only at the rate of the floor. A disk
+ * that is faster than the floor then catches up.
  */
 final class WriteThrottle {
 
@@ -37,19 +42,23 @@ final class WriteThrottle {
     private final NodeCondition condition;
     private final SyncCounts counts;
     private final Clock clock;
+    private final Timer timer;
+    private final Account ofSpools;
     @GuardedBy("this")
     private long openedNanos;
 
-    WriteThrottle(ReplicationLog history, ReplicaSettings settings, NodeCondition condition, SyncCounts counts, Clock clock) {
+    WriteThrottle(ReplicationLog history, ReplicaSettings settings, NodeCondition condition, SyncCounts counts, Clock clock, Timer timer) {
         this.history = history;
         this.settings = settings;
         this.condition = condition;
         this.counts = counts;
         this.clock = clock;
+        this.timer = timer;
         openedNanos = clock.nanos();
+        ofSpools = new Account(0, openedNanos);
     }
 
-    /** What the writers have used of the rate of one replica. Changed under the monitor of the throttle. */
+    /** What the writers have used of the rate of one replica, or of the spools. Changed under the monitor of the throttle. */
     static final class Account {
 
         private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -71,6 +80,10 @@ final class WriteThrottle {
             exempt = on;
         }
 
+        boolean isExempt() {
+            return exempt;
+        }
+
         boolean hasWaitedRecently(long nowNanos) {
             return nowNanos - waitedNanos < RECENT_NANOS;
         }
@@ -78,23 +91,26 @@ final class WriteThrottle {
 
     /** The log has grown. Any thread may call this that holds no lock. */
     void check(ReplicaLink link) {
-        long lagNanos = settings.throttleLagNanos();
         double speed = link.bytesPerNano();
-        if (speed == 0 || lagNanos == 0 || link.terms().backup() || link.account().exempt || condition.replica()
-                || condition.delays().throttled()) {
+        if (speed == 0 || !link.maySlowWriters() || condition.replica() || condition.delays().throttled()) {
             return;
         }
-        long allowedBytes = (long) (speed * lagNanos);
+        long allowedBytes = (long) (speed * settings.throttleLagNanos());
         long excessBytes = Math.min(history.offset() - link.ackedOffset() - allowedBytes, link.waitingBytes() - WAITING_BYTES_MIN);
         if (excessBytes > 0) {
-            charge(link, Math.max(FLOOR_BYTES_PER_NANO, SHARE_OF_SPEED * speed), excessBytes);
+            charge(link.account(), history.offset(), Math.max(FLOOR_BYTES_PER_NANO, SHARE_OF_SPEED * speed), excessBytes);
         }
     }
 
-    private synchronized void charge(ReplicaLink link, double bytesPerNano, long excessBytes) {
-        Account account = link.account();
+    /** A crowded spool has grown. Any thread may call this, also with the locks of slots. */
+    synchronized void spoolGrew(long bytes) {
+        if (!condition.replica()) {
+            charge(ofSpools, ofSpools.offset + bytes, FLOOR_BYTES_PER_NANO, Long.MAX_VALUE);
+        }
+    }
+
+    private synchronized void charge(Account account, long offset, double bytesPerNano, long excessBytes) {
         long now = clock.nanos();
-        long offset = history.offset();
         long earlyNanos = account.dueNanos + (long) ((offset - account.offset) / bytesPerNano) - now;
         // a wait that has ended late leaves a small credit
         long waitNanos = Math.clamp(earlyNanos, -WAIT_NANOS_MIN, Math.min(WAIT_NANOS_MAX, (long) (excessBytes / bytesPerNano)));
@@ -103,7 +119,7 @@ final class WriteThrottle {
         if (waitNanos >= WAIT_NANOS_MIN && now - openedNanos >= OPEN_NANOS_MIN && !condition.delays().throttled()) {
             account.waitedNanos = now;
             counts.throttled(waitNanos);
-            link.after(waitNanos, this::open);
+            timer.after(waitNanos, this::open);
             condition.delays().throttled(true);
         }
     }

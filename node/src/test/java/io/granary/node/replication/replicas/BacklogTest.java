@@ -7,6 +7,7 @@ import io.granary.node.client.WriteLease;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
@@ -68,12 +69,12 @@ class BacklogTest {
         AwaitedReplica awaited = new AwaitedReplica(history, backlog(settings), settings, clock);
         long next = awaited.expect() + 1;
         seconds += 60;
-        awaited.tick();
+        awaited.tick(MemoryBudget.unlimited());
         history.append(new byte[1 << 20]);
         assertThat(history.firstOffset()).isLessThanOrEqualTo(next);
 
         seconds++;
-        awaited.tick();
+        awaited.tick(MemoryBudget.unlimited());
         history.append(new byte[1 << 20]);
         assertThat(history.firstOffset()).isGreaterThan(next);
     }

@@ -2,9 +2,12 @@ package io.granary.node.replication.replicas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.config.Configuration;
 import io.granary.node.kit.GenerousWaits;
+import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.spool.TestSpools;
 import io.granary.node.system.Clock;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
@@ -34,9 +37,11 @@ class LogSenderTest {
         log.activate("2".repeat(40));
         connection = new GatheringConnection();
         sender = new LogSender(
-                acknowledgements, new SyncCounts(), connection.sender(), connection.gathering(), () -> { });
+                acknowledgements, new SyncCounts(), connection.sender(), connection.gathering(), _ -> { });
         connection.run(() -> {
-            sender.place(log.reader(0));
+            LogReader reader = log.reader(0);
+            ReplicaSettings settings = new ReplicaSettings(Configuration.of(), () -> 0);
+            sender.place(reader, TestSpools.withoutDisk().open(new UnsentLog(reader, settings, () -> true, sender::sendSoon)));
             sender.start();
         });
     }

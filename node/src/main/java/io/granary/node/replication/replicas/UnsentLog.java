@@ -1,0 +1,41 @@
+package io.granary.node.replication.replicas;
+
+import io.granary.node.replication.LogReader;
+import io.granary.node.spool.Spool;
+import io.netty.buffer.ByteBuf;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The part of the log that waits in memory for one replica. The backlog is kept in any case, so it never goes to disk. */
+record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slowsWriters, Runnable wake) implements Spool.Source {
+
+    @Override
+    public @Nullable ByteBuf next() {
+        return reader.next(Integer.MAX_VALUE);
+    }
+
+    @Override
+    public long movableBytes() {
+        return reader.lost() ? 0 : Math.max(0, reader.behind() - settings.backlogBytes());
+    }
+
+    @Override
+    public long movableBytesMax() {
+        return settings.limitsOnlyMemory() ? Math.max(0, settings.output().soft() - settings.backlogBytes()) : Long.MAX_VALUE;
+    }
+
+    @Override
+    public long diskBytesMax() {
+        return settings.diskBytesMax();
+    }
+
+    @Override
+    public boolean maySlowWriters() {
+        return slowsWriters.getAsBoolean();
+    }
+
+    @Override
+    public void wakeReader() {
+        wake.run();
+    }
+}
