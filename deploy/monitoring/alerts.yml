@@ -55,13 +55,15 @@ groups:
           summary: 'A certificate of {{ $labels.instance }} has expired: new connections with TLS fail'
           description: *check
 
-      # In a container, the total memory is the container's limit.
+      # A node with a limit may fill it. It is in danger only when it uses its reserve.
       - alert: ProcessMemoryHigh
-        expr: redis_memory_used_rss_bytes{job="granary"} / redis_total_system_memory_bytes > 0.9
+        expr: >-
+          (granary_memory_limit_used_bytes / granary_memory_limit_bytes and granary_memory_pressure >= 2)
+          or (redis_memory_used_rss_bytes{job="granary"} / redis_total_system_memory_bytes > 0.9 unless granary_memory_limit_bytes > 0)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} takes {{ $value | humanizePercentage }} of its memory, and the system may kill it'
+          summary: '{{ $labels.instance }} takes {{ $value | humanizePercentage }} of its memory, and may refuse requests or be killed'
           description: MEMORY DOCTOR shows what takes the memory. Give the node more memory, or lower maxmemory.
 
   - name: granary-warning   # these can wait until the morning

@@ -34,6 +34,14 @@ tests:
       - {series: 'redis_total_system_memory_bytes{job="granary", instance="process"}', values: 100x10}
       - {series: 'redis_memory_used_rss_bytes{job="granary", instance="well"}', values: 85x10}
       - {series: 'redis_total_system_memory_bytes{job="granary", instance="well"}', values: 100x10}
+      - {series: 'redis_memory_used_rss_bytes{job="granary", instance="cache"}', values: 95x10}
+      - {series: 'redis_total_system_memory_bytes{job="granary", instance="cache"}', values: 100x10}
+      - {series: 'granary_memory_limit_bytes{job="granary", instance="cache"}', values: 100x10}
+      - {series: 'granary_memory_limit_used_bytes{job="granary", instance="cache"}', values: 95x10}
+      - {series: 'granary_memory_pressure{job="granary", instance="cache"}', values: 1x10}
+      - {series: 'granary_memory_limit_bytes{job="granary", instance="short"}', values: 100x10}
+      - {series: 'granary_memory_limit_used_bytes{job="granary", instance="short"}', values: 98x10}
+      - {series: 'granary_memory_pressure{job="granary", instance="short"}', values: 2x10}
       - {series: 'redis_memory_used_bytes{job="granary", instance="data"}', values: 95x10}
       - {series: 'redis_memory_max_bytes{job="granary", instance="data"}', values: 100x10}
       - {series: 'redis_instance_info{job="granary", instance="data", maxmemory_policy="noeviction"}', values: 1x10}
@@ -48,6 +56,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="ProcessMemoryHigh", instance="process"}', value: 1}
+          - {labels: '{alertname="ProcessMemoryHigh", instance="short"}', value: 1}
           - {labels: '{alertname="MemoryNearlyFull", instance="data"}', value: 1}
 
   - name: the rules on counters and ages

@@ -226,6 +226,12 @@ public final class Node implements Server {
         return loops.allocator();
     }
 
+    /** See {@link io.granary.slots.keyspace.JavaHeap.Budget}. */
+    boolean refusesHeap(long bytes, boolean ofClient) {
+        ClientSession running = clients.registry().running();
+        return (ofClient || running != null && !running.trusted()) && condition.budget().refuses(bytes);
+    }
+
     Foundation base() {
         return base;
     }

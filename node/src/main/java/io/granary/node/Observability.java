@@ -114,7 +114,7 @@ final class Observability {
                         this::clusterLinks, keyspace.stats()),
                 new MemorySection(
                         memory, configuration.number("maxmemory"), configuration.choice("maxmemory-policy"),
-                        keyspace.stats(), scripts, storage.memoryGuard().groups()),
+                        keyspace.stats(), scripts, storage.memoryGuard().groups(), base.condition().budget()),
                 new PersistenceSection(
                         copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"), base.clock()),
                 new StatsSection(

@@ -54,6 +54,10 @@ final class ClientEviction {
         return true;
     }
 
+    boolean isLowOnMemory() {
+        return budget.measuredPressure().reaches(MemoryPressure.LOW);
+    }
+
     /** Whether a client has to go because its own buffers exceed the limit for all clients. The caller closes the connection. */
     boolean evicts(ClientSession session, long bytes, NodeLog log) {
         if (bytes <= bytesMax() || stays(session)) {
@@ -141,6 +145,9 @@ final class ClientEviction {
 
     private void tellOfProcess(ClientSession session, long bytes, NodeLog log) {
         evicted.increment();
+        if (session.outputBytes() > ClientSession.FREE_REPLY_BYTES) {
+            session.output().discardAtClose();
+        }
         log.warning("Closing a client with buffers of " + bytes + " bytes, because " + budget.shortage() + ": " + ClientText.of(session));
     }
 

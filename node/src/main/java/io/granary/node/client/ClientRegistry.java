@@ -5,7 +5,6 @@ import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import io.granary.resp.RequestLimits;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.ArrayList;
@@ -19,9 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /** All clients that are connected now, in the order of their ids, and the limits that hold for each of them. */
 public final class ClientRegistry {
-
-    public static final CommandException NO_MEMORY = new CommandException(
-            "OOM the request needs more memory than the container of this node has left. Give the node more memory, or lower maxmemory");
 
     private static final long REFUSAL_LASTS_MS = 10_000;
 
@@ -294,9 +290,14 @@ public final class ClientRegistry {
         return limits.eviction().evicts(session, bytes, log);
     }
 
-    /** Whether the process has no memory for a request or a transaction of so many bytes. The caller answers {@link #NO_MEMORY}. */
+    /** Whether the process has no memory for a request or a transaction of so many bytes. The caller answers {@code BEYOND_LIMIT}. */
     public boolean refusesRequest(ClientSession session, long bytes) {
         return limits.eviction().refusesRequest(session, bytes, log);
+    }
+
+    /** Whether the replies of slow readers must not pile up. */
+    boolean isLowOnMemory() {
+        return limits.eviction().isLowOnMemory();
     }
 
     /** Closes clients if the buffers of all take more memory than {@code maxmemory-clients} or the process allows. Called regularly. */

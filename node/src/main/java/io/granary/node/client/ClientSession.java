@@ -29,6 +29,9 @@ public final class ClientSession extends ClientState {
     /** The session stops running requests when more bytes of replies than this wait for a slow client. */
     public static final int PENDING_REPLY_BYTES_MAX = 64 * 1024 * 1024;
 
+    /** The same while the node is low on memory. */
+    public static final int TIGHT_REPLY_BYTES = 64 * 1024;
+
     /**
      * A batch with fewer bytes of replies does not count towards the output buffer limit: in Redis each client has a buffer of
      * this size.
@@ -48,6 +51,8 @@ public final class ClientSession extends ClientState {
     private @Nullable SessionInput input;
     private @Nullable SessionOutput output;
     private volatile boolean closing;
+    /** Whether further requests wait until the client has read its replies, because memory is low. */
+    private boolean behind;
     private boolean closeAfterReply;
     private boolean scriptsMayWrite = true;
     /** Whether requests run again that another node has answered. */
@@ -256,7 +261,7 @@ public final class ClientSession extends ClientState {
             } else {
                 countSent(size);
                 output().send(replies);
-                summand.countOutput();
+                sent(size);
             }
             replies.reuse();
         }
@@ -301,9 +306,31 @@ public final class ClientSession extends ClientState {
 
     void send(WithheldReplies replies) {
         active();
-        countSent(replies.bytes());
+        long bytes = replies.bytes();
+        countSent(bytes);
         output().send(replies);
-        summand.countOutput();
+        sent(bytes);
+    }
+
+    /** A client that is {@link #behind} may still send requests, because some clients read only after a whole pipeline. */
+    private void sent(long bytes) {
+        long waiting = summand.countOutput();
+        if (Math.max(bytes, waiting) <= TIGHT_REPLY_BYTES || behind || follower() != null || !registry().isLowOnMemory()) {
+            return;
+        }
+        output().limitSocket();
+        if (waiting > 0) {
+            behind = true;
+            output().whenSent(() -> onLoop(() -> {
+                behind = false;
+                goOn();
+            }));
+        }
+    }
+
+    /** Whether so few replies wait that further requests may run. */
+    boolean takesReplies() {
+        return !behind && context().channel().isWritable();
     }
 
     /** Drops the replies and disconnects the replica: it would read them as a part of the replication log. */
@@ -337,7 +364,7 @@ public final class ClientSession extends ClientState {
 
     /** Whether the next request may run: the session is neither suspended nor closing, and the client reads its replies. */
     public boolean mayRun() {
-        return !closing && !suspension.suspended() && (context().channel().isWritable() || follower() != null || lastRequests.alone());
+        return !closing && !suspension.suspended() && (takesReplies() || follower() != null || lastRequests.alone());
     }
 
     // ---- a client that continues at another node ----

@@ -177,8 +177,8 @@ public final class ClientSums {
             }
         }
 
-        /** Counts the replies that the socket has not taken. Short ones do not count, because io_uring takes none at once. */
-        void countOutput() {
+        /** Counts and returns the bytes that the socket has not taken. Few do not count, because io_uring takes none at once. */
+        long countOutput() {
             long waiting = session.outputBytes();
             long bytes = waiting > ClientSession.FREE_REPLY_BYTES && session.follower() == null ? waiting : 0;
             if (bytes != replyBytes) {
@@ -189,6 +189,7 @@ public final class ClientSums {
                 awaitsSocket = true;
                 session.output().whenSent(() -> session.onLoop(this::sent));
             }
+            return bytes;
         }
 
         /** The memory of the requests and replies that are counted. */

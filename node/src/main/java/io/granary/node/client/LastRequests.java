@@ -92,7 +92,7 @@ final class LastRequests {
     /** Closes the connection of a client that has closed its side, if all its requests have run. */
     void closeIfRun() {
         if (stage == Stage.HALF_CLOSED && !session.closing() && !session.suspension().suspended()
-                && (session.input().isEmpty() || session.channel().isWritable())) {
+                && (session.input().isEmpty() || session.takesReplies())) {
             session.closeAfterReply();
             session.flush();
         }

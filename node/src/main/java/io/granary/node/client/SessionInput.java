@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import io.granary.slots.command.Errors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -67,7 +68,7 @@ final class SessionInput {
         } else if (session.registry().evicts(session, bytes)) {
             session.close();
         } else if (expectsMuch() && session.registry().refusesRequest(session, bytes)) {
-            session.refuseUnfinished(ClientRegistry.NO_MEMORY.text());
+            session.refuseUnfinished(Errors.BEYOND_LIMIT.text());
         } else {
             if (!waiting.takeBack(read)) {
                 waiting.append(buffers.segmentOf(read), 0, length);
@@ -144,7 +145,7 @@ final class SessionInput {
     /** A client that is still sending a request gets the reason. */
     private void evict() {
         if (!waiting.isEmpty() && session.mayRun()) {
-            session.refuseUnfinished(ClientRegistry.NO_MEMORY.text());
+            session.refuseUnfinished(Errors.BEYOND_LIMIT.text());
         } else {
             session.close();
         }

@@ -4,8 +4,11 @@ import io.granary.node.config.OutputBufferLimits;
 import io.granary.resp.ReplyBuffer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -14,6 +17,10 @@ final class SessionOutput {
 
     /** Replies up to this length are copied if the socket does not take them at once. */
     private static final int COPIED_REPLY_BYTES = 16 * 1024;
+
+    /** From {@code <netinet/tcp.h>} of Linux. The sockets of Java ignore this option. */
+    private static final ChannelOption<Integer> UNSENT_BYTES_MAX = new IntegerUnixChannelOption("TCP_NOTSENT_LOWAT", 6, 25);
+    private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
     private final ChannelHandlerContext context;
     private final Consumer<ByteBuf> toChannel;
@@ -24,6 +31,8 @@ final class SessionOutput {
     private long seenBytes;
     /** When the output exceeded the soft limit, as a monotonic time in nanoseconds; 0 while it does not. */
     private long overSoftLimitSince;
+
+    private boolean socketLimited;
 
     /** @param sendsLater whether the socket takes no replies until the event loop has ended its turn */
     SessionOutput(ChannelHandlerContext context, boolean sendsLater) {
@@ -47,6 +56,27 @@ final class SessionOutput {
     void send(WithheldReplies replies) {
         replies.send(toChannel);
         context.flush();
+    }
+
+    /** Keeps the socket from taking megabytes that it cannot send. They count in a container, too. Bytes on their way stay unlimited. */
+    void limitSocket() {
+        if (LINUX && !socketLimited) {
+            socketLimited = true;
+            trySet(UNSENT_BYTES_MAX, 2 * ClientSession.TIGHT_REPLY_BYTES);
+        }
+    }
+
+    /** Lets the system free the replies in the socket when it is closed. It would keep them for minutes. From any thread. */
+    void discardAtClose() {
+        trySet(ChannelOption.SO_LINGER, 0);
+    }
+
+    private void trySet(ChannelOption<Integer> option, int value) {
+        try {
+            context.channel().config().setOption(option, value);
+        } catch (ChannelException _) {
+            // the socket is closed, or is a Unix socket
+        }
     }
 
     /** Runs a task when the socket has taken all that was sent so far. The task does not run if the connection fails. */

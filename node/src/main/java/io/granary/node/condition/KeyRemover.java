@@ -8,7 +8,6 @@ import io.granary.node.changes.UnitLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.ExpiryProgress;
@@ -87,7 +86,14 @@ public final class KeyRemover implements AutoCloseable {
      */
     public @Nullable CommandException refusal(long written) {
         stalled = false;
-        if (guard.freeBytes(written) >= 0 || !guard.mayEvict()) {
+        if (guard.freeBytes(written) >= 0) {
+            return null;
+        }
+        stalled = guard.stallsWrites();
+        if (guard.refusesWithoutEviction()) {
+            return DataCeiling.REACHED;
+        }
+        if (!guard.mayEvict()) {
             return null;
         }
         begin(SLICE_NANOS);
@@ -99,10 +105,13 @@ public final class KeyRemover implements AutoCloseable {
             }
             aboveReserve |= groups.aboveReserve(number) >= 0;
         }
-        return aboveReserve && guard.freeBytes() < 0 && !limit(MemoryGroups.ANY).makeRoom() ? Errors.OUT_OF_MEMORY : null;
+        return aboveReserve && guard.freeBytes() < 0 && !limit(MemoryGroups.ANY).makeRoom() ? guard.full() : null;
     }
 
-    /** Whether the write of the latest {@link #refusal} should wait: it is far above a limit, and busy slots have the keys to remove. */
+    /**
+     * Whether the write of the latest {@link #refusal} should wait: it is far above a limit and busy slots have the keys to remove, or
+     * buffers are about to give way.
+     */
     public boolean isStalled() {
         return stalled;
     }

@@ -10,9 +10,13 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import java.lang.foreign.MemorySegment;
@@ -25,8 +29,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * The limit for the data and the buffers of clients: {@code maxmemory}. Each thread that adds data enforces it with a {@link KeyRemover},
- * which evicts keys as the policy says, or refuses the write.
+ * The limits for the data: {@code maxmemory} and the {@link DataCeiling}. Each thread that adds data enforces them with a
+ * {@link KeyRemover}, which evicts keys as the policy says, or refuses the write. Without {@code maxmemory}, the ceiling evicts nothing.
+ *
+ * <p>As in Redis, the buffers of clients count towards {@code maxmemory}, unless the {@link MemoryBudget} has a limit for them.
  *
  * <p>As in Redis 8.12, blessed keys may take more: if the policy finds no other keys, writes go on until the memory is a quarter above
  * {@code maxmemory}.
@@ -51,6 +57,11 @@ public final class MemoryGuard implements AutoCloseable {
     /** The part of {@code maxmemory} that the next write may need. */
     private static final long NEARLY_FULL_DIVISOR = 100;
 
+    /** The steps with which a review frees more flushed keys than the writes since the last one have added. */
+    private static final int FREEING_STEPS = 4;
+
+    private final MemoryBudget budget;
+    private final DataCeiling ceiling;
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final GroupEviction eviction = new GroupEviction();
@@ -75,6 +86,8 @@ public final class MemoryGuard implements AutoCloseable {
             Configuration configuration) {
         this.keyspace = keyspace;
         this.condition = condition;
+        budget = condition.budget();
+        ceiling = new DataCeiling(budget);
         limit = configuration.number("maxmemory");
         this.limitMax = limitMax;
         policy = configuration.choice("maxmemory-policy");
@@ -86,6 +99,7 @@ public final class MemoryGuard implements AutoCloseable {
         own = removers.apply(random);
         importMode = configuration.flag("import-mode");
         List.of(importMode, policy, samples, decayMinutes, limit).forEach(setting -> setting.onChange(this::configure));
+        configuration.number("memory-limit").onChange(this::followBudget);
         configuration.text("memory-group").onChange(this::configure);
         try {
             configure();
@@ -98,8 +112,34 @@ public final class MemoryGuard implements AutoCloseable {
         EvictionPolicy evicts = importMode.value() ? EvictionPolicy.NOEVICTION : policy();
         eviction.configure(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
         groups.define(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
-        condition.memoryLimited(limit.value() > 0 || groups.limited());
+        tellWriters();
         version.incrementAndGet();
+    }
+
+    private void followBudget() {
+        ceiling.follow(takenBytes(), !condition.loading() && !condition.replica());
+        tellWriters();
+    }
+
+    private synchronized void tellWriters() {
+        boolean limited = limit.value() > 0 || groups.limited() || ceiling.isNear();
+        // each command reads the condition, so only a change is written
+        if (limited != condition.memoryLimited()) {
+            condition.memoryLimited(limited);
+        }
+    }
+
+    /** Follows the budget. Housekeeping calls this, and so does each event loop after some writes. No lock is held. */
+    public void review() {
+        if (!budget.isLimited() && ceiling.bytes() == Long.MAX_VALUE) {
+            return;
+        }
+        if (budget.recount().reaches(MemoryPressure.LOW)) {
+            for (int i = 0; i < FREEING_STEPS && keyspace.freeFlushed(); i++) {
+                // housekeeping alone frees more slowly than clients write
+            }
+        }
+        followBudget();
     }
 
     /** Changes with each limit and policy. */
@@ -152,21 +192,47 @@ public final class MemoryGuard implements AutoCloseable {
      * @param written the numbers of the groups with keys that the write may change, as bits
      */
     public long freeBytes(long written) {
-        long free = freeBytes();
+        long free = ceiling.isClosed() ? -1 : freeBelowBoth();
         for (long left = written; left != 0; left &= left - 1) {
             free = Math.min(free, groups.freeBytes(Long.numberOfTrailingZeros(left)));
         }
         return free;
     }
 
-    /** As the method above, for {@code maxmemory} alone. The unused parts of reserves count as used. */
+    /** As the method above, for the limit of the node at which it evicts keys. */
     long freeBytes() {
-        return limit.value() == 0 ? Long.MAX_VALUE : dataBytesMax() - keyspace.usedMemory() - groups.unusedReserves();
+        return limit.value() == 0 ? Long.MAX_VALUE : freeBelowBoth();
+    }
+
+    /** The free bytes below {@code maxmemory} and the ceiling. */
+    private long freeBelowBoth() {
+        long most = Math.min(maxmemoryBytes(), ceiling.bytes());
+        return most == Long.MAX_VALUE ? most : most - takenBytes();
+    }
+
+    /** The unused parts of reserves count as used. */
+    private long takenBytes() {
+        return keyspace.usedMemory() + groups.unusedReserves();
+    }
+
+    /** The error for a write for which no eviction makes room. It names the lower limit. */
+    CommandException full() {
+        return ceiling.bytes() < maxmemoryBytes() ? DataCeiling.REACHED : Errors.OUT_OF_MEMORY;
+    }
+
+    /** Whether writes are refused, whatever the policy says. */
+    boolean refusesWithoutEviction() {
+        return ceiling.isClosed() || limit.value() == 0 && freeBelowBoth() < 0;
+    }
+
+    /** See {@link DataCeiling#stallsWrites}. */
+    boolean stallsWrites() {
+        return ceiling.stallsWrites();
     }
 
     /** As {@link KeyRemover#refusal}, for data that the node adds by itself. Returns whether there is room. From any thread. */
     public boolean roomLeft() {
-        if (freeBytes() >= 0 || toleratesCopy()) {
+        if (!ceiling.isClosed() && (freeBelowBoth() >= 0 || toleratesCopy())) {
             return true;
         }
         ownTurn.lock();
@@ -185,8 +251,12 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
     public boolean hasRoomFor(long bytes) {
-        long most = effectiveLimit();
-        return most == 0 || bytes <= freeBytes() - most / SPARE_DIVISOR;
+        return bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR;
+    }
+
+    /** The lower of {@code maxmemory} and the ceiling; the highest number if there is neither. */
+    private long lowerLimit() {
+        return Math.min(limit.value() == 0 ? Long.MAX_VALUE : effectiveLimit(), ceiling.bytes());
     }
 
     /** Whether a new key that takes so many bytes would exceed a limit at which this node evicts keys. Takes no lock. */
@@ -213,22 +283,25 @@ public final class MemoryGuard implements AutoCloseable {
             return;
         }
         groups.report(report);
-        long most = effectiveLimit();
-        if (most == 0) {
+        long most = lowerLimit();
+        if (most == Long.MAX_VALUE) {
             return;
         }
-        long free = freeBytes();
-        boolean refuses = free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
+        long free = freeBelowBoth();
+        boolean refuses = refusesWithoutEviction() && !stallsWrites()
+                || free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
         if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
             String state = refuses ? "refuses writes, because its memory is full"
                     : "will soon refuse writes, because its memory is nearly full";
+            String size = most == effectiveLimit() && !ceiling.isClosed() ? HumanBytes.of(most)
+                    : "memory-limit " + HumanBytes.of(budget.limitBytes());
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
-                    state + " (" + HumanBytes.of(most) + ")").fact("maxmemory", most).fact("used-bytes", most - free));
+                    state + " (" + size + ")").fact("maxmemory", most).fact("used-bytes", most - free));
         }
     }
 
     private boolean evictsNothing() {
-        return importMode.value() || policy() == EvictionPolicy.NOEVICTION
+        return limit.value() == 0 || importMode.value() || policy() == EvictionPolicy.NOEVICTION
                 || policy().onlyVolatile()
                         && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0);
     }
@@ -242,10 +315,15 @@ public final class MemoryGuard implements AutoCloseable {
         return keyspace.usedMemory() - dataBytesMax() <= effectiveLimit() / BLESSED_DIVISOR;
     }
 
-    /** How many bytes the data may take beside the buffers of clients; the highest number if there is no limit. */
+    /** How many bytes the data may take before the node evicts keys; the highest number without {@code maxmemory}. */
     private long dataBytesMax() {
+        return limit.value() == 0 ? Long.MAX_VALUE : Math.min(maxmemoryBytes(), ceiling.bytes());
+    }
+
+    /** The part of {@code maxmemory} that is left for the data; the highest number if it is not set. */
+    private long maxmemoryBytes() {
         long most = effectiveLimit();
-        return most == 0 ? Long.MAX_VALUE : most - condition.budget().bytes(MemoryPart.CLIENTS) - BYTES_MIN;
+        return most == 0 ? Long.MAX_VALUE : most - (budget.isLimited() ? 0 : budget.bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
     }
 
     /**

@@ -11,6 +11,7 @@ import io.granary.node.client.WriteLease;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.metrics.SlotCounts;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
@@ -366,7 +367,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             if (after > before) {
                 answers.added();
             }
-            if (after > REPLY_BYTES_BEFORE_FLUSH) {
+            if (after > ClientSession.TIGHT_REPLY_BYTES && isTimeToFlush(after)) {
                 execution.kept().release();
                 noteReads(i + 1);
                 session.flush();
@@ -378,6 +379,10 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             }
         }
         return count;
+    }
+
+    private boolean isTimeToFlush(long replyBytes) {
+        return replyBytes > REPLY_BYTES_BEFORE_FLUSH || services.condition().budget().pressure().reaches(MemoryPressure.LOW);
     }
 
     /** Whether the next request may run at once. If the client has had its turn, its requests go on after those of other clients. */

@@ -1,11 +1,11 @@
 package io.granary.node.dispatch;
 
-import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.HeldLongException;
 
 /**
@@ -110,7 +110,7 @@ final class GuardedRequests {
         }
         // what remains is Verdict.Queue
         if (!session.transaction().broken() && session.registry().refusesRequest(session, session.transaction().bytes())) {
-            return refusals.reject(session, unit, ClientRegistry.NO_MEMORY, false);
+            return refusals.reject(session, unit, Errors.BEYOND_LIMIT, false);
         }
         if (!admission.queue(session, unit, reply)) {
             session.registry().inputTooLong(session);

@@ -38,7 +38,7 @@ final class LockedExecution {
     private final UnitLog log;
     private final Refusals refusals;
     private final LoopStatistics statistics;
-    private final LongReplies longReplies = new LongReplies(Machine::availableBytes);
+    private final LongReplies longReplies;
     /** A field, so that a command creates no object for it. */
     private final IntFunction<InternalCommands> addedIn = this::addedIn;
 
@@ -58,6 +58,7 @@ final class LockedExecution {
         this.log = services.log();
         this.refusals = refusals;
         this.statistics = statistics;
+        longReplies = new LongReplies(Machine::availableBytes, services.condition().budget());
         // the client does not get the replies that its script reads
         replies.watch(bytes -> longReplies.check(bytes, waiting -> !call.isOfScript()
                 && call.caller() instanceof ClientSession client && client.endsIfSlow(waiting)));

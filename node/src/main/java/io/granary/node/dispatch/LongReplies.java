@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.process.MemoryBudget;
 import io.granary.resp.ReplyBuffer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -19,12 +20,14 @@ final class LongReplies {
     private static final long MEASURED_BYTES = 8L << 20;
 
     private final LongSupplier availableBytes;
+    private final MemoryBudget budget;
 
     /** Whether the running command may be ended. */
     private boolean mayEnd;
 
-    /** @param availableBytes the memory that this process can still take */
-    LongReplies(LongSupplier availableBytes) {
+    /** @param availableBytes the memory that the machine has left */
+    LongReplies(LongSupplier availableBytes, MemoryBudget budget) {
+        this.budget = budget;
         this.availableBytes = availableBytes;
     }
 
@@ -37,8 +40,8 @@ final class LongReplies {
     }
 
     /**
-     * Ends the running command if the output buffer limit of its client is exceeded, or if its reply has taken half of the memory that was
-     * left.
+     * Ends the running command if the output buffer limit of its client is exceeded, if the budget has no room for more, or if its
+     * reply has taken half of the memory that the machine had left.
      *
      * @param bytes the length of the replies that are not sent yet
      * @param endsClient closes the client if so many bytes exceed its limit; returns whether it is closed
@@ -50,7 +53,13 @@ final class LongReplies {
         if (endsClient.test(bytes)) {
             throw new ReplyTooLongException("ERR the client is closed");
         }
-        if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && bytes > availableBytes.getAsLong()) {
+        if (bytes % MEASURED_BYTES >= ReplyBuffer.WATCHED_BYTES) {
+            return;
+        }
+        if (budget.refuses(MEASURED_BYTES)) {
+            throw new ReplyTooLongException(NO_MEMORY + " (memory-limit)");
+        }
+        if (bytes > availableBytes.getAsLong()) {
             throw new ReplyTooLongException(NO_MEMORY);
         }
     }

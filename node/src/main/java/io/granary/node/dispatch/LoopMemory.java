@@ -34,6 +34,9 @@ final class LoopMemory implements AutoCloseable {
     /** The longest search. It is reached only after a batch that has taken at least half as long. */
     private static final long SEARCH_NANOS_MAX = 40_000_000;
 
+    /** The event loop reviews the budget of the node after so many batches with writes, or after {@link #CALM_NANOS} of them. */
+    private static final int BATCHES_PER_REVIEW = 64;
+
     private final DispatchServices services;
     private final NodeCondition condition;
     private final MemoryGuard guard;
@@ -53,6 +56,7 @@ final class LoopMemory implements AutoCloseable {
     /** The {@link MemoryGuard#version} at the end of the last batch. */
     private int version;
 
+    private long unreviewedNanos;
     private long writingNanos;
     private boolean behind;
 
@@ -127,6 +131,7 @@ final class LoopMemory implements AutoCloseable {
         if ((added || version != guard.version()) && !condition.halted()) {
             session.running(false);
             try {
+                review(nanos);
                 keepLimits();
                 expire(added ? nanos : 0);
             } catch (RuntimeException | Error fault) {
@@ -135,6 +140,14 @@ final class LoopMemory implements AutoCloseable {
             added = false;
             written = 0;
             creditBytes = SPENT;
+        }
+    }
+
+    private void review(long nanos) {
+        unreviewedNanos += Math.max(nanos, CALM_NANOS / BATCHES_PER_REVIEW);
+        if (unreviewedNanos >= CALM_NANOS) {
+            unreviewedNanos = 0;
+            guard.review();
         }
     }
 

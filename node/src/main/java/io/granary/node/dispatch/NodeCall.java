@@ -2,7 +2,6 @@ package io.granary.node.dispatch;
 
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.Caller;
-import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.KeyTracking;
 import io.granary.node.client.ReplyBatch;
@@ -344,7 +343,7 @@ public class NodeCall extends SlotCall {
     @Override
     public void requireMemory(long bytes) {
         if (bytes > MemoryBudget.SMALL_BYTES && !caller.trusted() && condition.budget().refuses(bytes)) {
-            throw ClientRegistry.NO_MEMORY;
+            throw Errors.BEYOND_LIMIT;
         }
     }
 

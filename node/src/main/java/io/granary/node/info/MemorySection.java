@@ -4,10 +4,13 @@ import io.granary.node.condition.GroupFigures;
 import io.granary.node.condition.GroupGuard;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.LongSetting;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.scripting.ScriptFigures;
 import io.granary.node.system.FixedPoint;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.KeyspaceStats;
+import java.util.Locale;
 
 /** {@code # Memory}: how much is used, and how well. */
 public final class MemorySection implements InfoSection {
@@ -18,10 +21,12 @@ public final class MemorySection implements InfoSection {
     private final KeyspaceStats keyspace;
     private final ScriptFigures scripts;
     private final GroupGuard groups;
+    private final MemoryBudget budget;
 
     public MemorySection(
             MemoryFigures figures, LongSetting limit, ChoiceSetting policy, KeyspaceStats keyspace, ScriptFigures scripts,
-            GroupGuard groups) {
+            GroupGuard groups, MemoryBudget budget) {
+        this.budget = budget;
         this.groups = groups;
         this.scripts = scripts;
         this.figures = figures;
@@ -50,7 +55,7 @@ public final class MemorySection implements InfoSection {
                 .field("allocator_active", now.committed())
                 .field("allocator_resident", now.pages())
                 .field("allocator_muzzy", 0)
-                .size("total_system_memory", now.system())
+                .size("total_system_memory", budget.isLimited() ? Math.min(budget.limitBytes(), now.system()) : now.system())
                 .field("used_memory_lua", scripts.evalInterpreterBytes())
                 .field("used_memory_vm_eval", scripts.evalInterpreterBytes())
                 .field("used_memory_lua_human", HumanBytes.of(scripts.evalInterpreterBytes()))
@@ -91,10 +96,21 @@ public final class MemorySection implements InfoSection {
                 .field("flushed_keys_kept", keyspace.keptKeys())
                 .field("mem_flushed_keys", now.flushed())
                 .field("mem_snapshot_values", now.snapshot());
+        writeBudget(out);
         if (groups.active()) {
             groups.figures().forEach(group -> write(out, group));
             out.field("memory_groups_changing", groups.isRegrouping());
         }
+    }
+
+    private void writeBudget(InfoWriter out) {
+        out.size("memory_limit", budget.limitBytes())
+                .field("memory_pressure", budget.measuredPressure().ordinal())
+                .field("memory_limit_used", budget.usedBytes());
+        for (MemoryPart part : MemoryPart.values()) {
+            out.field("mem_budget_" + part.name().toLowerCase(Locale.ROOT), budget.bytes(part));
+        }
+        out.field("mem_budget_runtime", budget.runtimeBytes());
     }
 
     private static void write(InfoWriter out, GroupFigures group) {

@@ -41,8 +41,8 @@ public final class MemoryBudget {
     private static final int DATA_STEPS = 3;
     private static final int RESERVE_STEPS = 2;
 
-    /** The part of the data that their gaps may take while compaction keeps up. */
-    private static final long GAPS_DIVISOR = 16;
+    /** The part of the pages that gaps take before compaction begins. */
+    private static final long GAPS_DIVISOR = 32;
     private static final long LIMIT_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long REFUSAL_LASTS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -125,6 +125,11 @@ public final class MemoryBudget {
         return Math.clamp(part, Math.min(2 * part, SMALL_STEP_BYTES), STEP_BYTES_MAX);
     }
 
+    /** What the node can use without pressure. */
+    private long calmBytes() {
+        return limitBytes - LOW_STEPS * stepBytes();
+    }
+
     // ---- what is used ----
 
     /** Adds a counter to a part. It must not wait for a lock that a thread may hold while it asks the budget. */
@@ -162,10 +167,11 @@ public final class MemoryBudget {
     }
 
     private long freeBytes() {
-        long free = isLimited() ? limitBytes - usedBytes() : NO_LIMIT;
-        long step = stepBytes();
-        MemoryPressure now = free >= LOW_STEPS * step ? MemoryPressure.NONE
-                : free >= RESERVE_STEPS * step ? MemoryPressure.LOW : free >= step ? MemoryPressure.SHORT : MemoryPressure.FULL;
+        long limit = limitBytes;
+        long used = limit == NO_LIMIT ? 0 : usedBytes();
+        long free = limit - used;
+        MemoryPressure now = used <= calmBytes() ? MemoryPressure.NONE : free >= RESERVE_STEPS * stepBytes() ? MemoryPressure.LOW
+                : free >= stepBytes() ? MemoryPressure.SHORT : MemoryPressure.FULL;
         MemoryPressure before = pressure;
         if (now != before) {
             pressureSinceNanos = clock.nanos();
@@ -194,6 +200,12 @@ public final class MemoryBudget {
 
     /** The pressure at the latest check. */
     public MemoryPressure pressure() {
+        return pressure;
+    }
+
+    /** As {@link #recount}, for a consumer that no counter sees. It may measure. */
+    public MemoryPressure measuredPressure() {
+        roomBytes();
         return pressure;
     }
 
@@ -267,8 +279,8 @@ public final class MemoryBudget {
         if (!isLimited()) {
             return NO_LIMIT;
         }
-        long promised = automaticBytes() + automaticBytes() / GAPS_DIVISOR;
-        return Math.max(promised, limitBytes - DATA_STEPS * stepBytes() - runtimeBytes()) - bytes(MemoryPart.GAPS);
+        long pageBytes = limitBytes - DATA_STEPS * stepBytes() - runtimeBytes();
+        return Math.max(automaticBytes(), pageBytes - pageBytes / GAPS_DIVISOR);
     }
 
     // ---- for the operator ----

@@ -181,6 +181,17 @@ final class ExportedNames {
             flushed_keys_kept
             mem_flushed_keys mem_flushed_keys_bytes
             mem_snapshot_values mem_snapshot_values_bytes
+            memory_limit memory_limit_bytes
+            memory_limit_used memory_limit_used_bytes
+            mem_budget_data mem_budget_data_bytes
+            mem_budget_gaps mem_budget_gaps_bytes
+            mem_budget_flushed mem_budget_flushed_bytes
+            mem_budget_snapshot mem_budget_snapshot_bytes
+            mem_budget_log mem_budget_log_bytes
+            mem_budget_moves mem_budget_moves_bytes
+            mem_budget_clients mem_budget_clients_bytes
+            mem_budget_runtime mem_budget_runtime_bytes
+            memory_pressure
             write_lease_held
             standalone_served
             standalone_keys

@@ -57,6 +57,9 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
+    /** Whether this node has no memory for further changes. */
+    boolean isFull();
+
     /** As {@link io.granary.node.condition.NodeCondition#diskStallMs()}. */
     long diskStallMs();
 

@@ -38,6 +38,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     private static final int EARLY_SLICE_BYTES = 32 * 1024;
 
     private static final long TICK_MS = 1000;
+    private static final long FULL_POLL_MS = 10;
     private static final String TURNED_AWAY = "this node has turned away";
     private static final byte[] NEWLINE = {'\n'};
 
@@ -261,11 +262,25 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         try {
             if (stage == Stage.STREAM) {
                 Objects.requireNonNull(stream).applyGathered();
+                if (channel().config().isAutoRead()) {
+                    readUnlessFull();
+                }
             }
         } catch (StreamException e) {
             broken(e);
         }
         context.fireChannelReadComplete();
+    }
+
+    /** A replica may neither evict nor refuse a change. So a full one leaves the stream with its primary, as a slow one does. */
+    private void readUnlessFull() {
+        if (stage == Stage.STREAM && owner.isFull()) {
+            channel().config().setAutoRead(false);
+            Future<?> _ = channel().eventLoop().schedule(this::readUnlessFull, FULL_POLL_MS, TimeUnit.MILLISECONDS);
+        } else if (!channel().config().isAutoRead()) {
+            heardNanos = clock.nanos();
+            channel().config().setAutoRead(true);
+        }
     }
 
     private void take(ByteBuf in) throws StreamException {

@@ -9,6 +9,7 @@ import io.granary.node.dispatch.ParallelFigures;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.system.Clock;
@@ -470,6 +471,10 @@ public final class Replication implements AutoCloseable {
         dataset.tellOfNewName();
         onRoleChange.forEach(Runnable::run);
         return true;
+    }
+
+    boolean isFull() {
+        return condition.budget().recount() == MemoryPressure.FULL;
     }
 
     long diskStallMs() {

@@ -380,6 +380,11 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
+    public boolean isFull() {
+        return replication.isFull();
+    }
+
+    @Override
     public long diskStallMs() {
         return replication.diskStallMs();
     }

@@ -126,7 +126,7 @@ final class FunctionEngine {
             if (limited && clock.nanos() - end > 0) {
                 throw new LuaTermination("FUNCTION LOAD timeout");
             }
-        });
+        }, false);
         try {
             engine.run(chunk.toFunction(environment));
         } catch (LuaError error) {

@@ -18,14 +18,21 @@ final class ScriptHost implements LuaHost {
     /** The size of the latest large allocation. It is complete when the interpreter calls this class again. */
     private long promisedBytes;
 
+    /** The smallest size of the heap at a check of the running script; 0 before the first one. */
+    private long heapBytes;
+    private boolean ofClient;
+
     ScriptHost(ScriptMemory memory) {
         this.memory = memory;
     }
 
     /**
      * Sets a further check that runs until the script ends. An exception from the check ends the script, unless it is a {@link LuaError}.
+     *
+     * @param called whether a client has called the script; false while a library is loaded
      */
-    void watch(Runnable check) {
+    void watch(Runnable check, boolean called) {
+        ofClient = called;
         watch = check;
     }
 
@@ -34,6 +41,8 @@ final class ScriptHost implements LuaHost {
         releasePromise();
         watch = () -> { };
         allocatedBytes = 0;
+        heapBytes = 0;
+        ofClient = false;
     }
 
     @Override
@@ -41,12 +50,19 @@ final class ScriptHost implements LuaHost {
         releasePromise();
         watch.run();
         allocatedBytes += BYTES_PER_CHECK;
-        memory.promise(0, allocatedBytes);
+        promise(0);
     }
 
     @Override
     public void reserve(long bytes) {
         releasePromise();
+        promise(bytes);
+    }
+
+    private void promise(long bytes) {
+        long now = Runtime.getRuntime().totalMemory();
+        heapBytes = heapBytes == 0 ? now : Math.min(heapBytes, now);
+        ScriptMemory.requireBudget(bytes, now - heapBytes, ofClient);
         memory.promise(bytes, allocatedBytes);
         promisedBytes = bytes;
     }

@@ -71,7 +71,7 @@ final class ScriptInvoker {
         calls.begin(call, flags, readOnly, mayLeave, watch);
         redis.begin(calls, watch);
         watch.begin(call, name, functions, log);
-        host.watch(watch);
+        host.watch(watch, true);
         try {
             Object result = Results.first(engine.run(function, arguments));
             noteCounted(calls, result);

@@ -14,6 +14,9 @@ final class ScriptMemory {
 
     private static final long SMALL_SCRIPT_BYTES = 1 << 20;
 
+    /** The young objects of a growing script take further memory all at once, when the collector moves them. */
+    private static final long YOUNG_BYTES = 16 << 20;
+
     private final AtomicLong promised = new AtomicLong();
 
     /**
@@ -30,6 +33,19 @@ final class ScriptMemory {
         }
     }
 
+    /**
+     * Throws a {@link LuaError} if the process has no room for an allocation. A script that keeps little goes on, however long it runs.
+     *
+     * @param grownBytes by how much the heap has grown during the script
+     * @param ofClient false if the script may be a stored library
+     */
+    static void requireBudget(long bytes, long grownBytes, boolean ofClient) {
+        long needed = bytes + Math.clamp(grownBytes, 0, YOUNG_BYTES);
+        if (needed > SMALL_SCRIPT_BYTES && JavaHeap.budget().refuses(needed, ofClient)) {
+            throw new LuaError("not enough memory for scripts. Give the node more memory (memory-limit), or lower maxmemory");
+        }
+    }
+
     void release(long bytes) {
         promised.addAndGet(-bytes);
     }
@@ -37,6 +53,7 @@ final class ScriptMemory {
     /** Parses a text from an offset on. Throws a {@link LuaError} if it is invalid, or if there is no room for it. */
     Chunk parse(LuaString text, int from, String name, ScriptReach reach) {
         long bytes = Chunk.bytesToParse(text);
+        requireBudget(bytes, 0, false);
         promise(bytes, 0);
         try {
             return Chunk.parse(text.substring(from, text.length()), name, reach::read);

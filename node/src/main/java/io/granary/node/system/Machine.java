@@ -35,12 +35,12 @@ public final class Machine {
         if (left == 0) {
             return memoryBytes() / 2;
         }
-        long limit = memoryBytes();
-        if (limit >= figure(MEMORY, "MemTotal:")) {
+        // the budget of a server covers its control group
+        if (ControlGroup.ofThisProcess() != null) {
             return left;
         }
-        ControlGroup group = ControlGroup.ofThisProcess();
-        return Math.clamp(limit - (group == null ? residentBytes() : group.usedBytes(residentBytes())), 0, left);
+        long limit = memoryBytes();
+        return limit >= figure(MEMORY, "MemTotal:") ? left : Math.clamp(limit - residentBytes(), 0, left);
     }
 
     /** Memory of this process that is in RAM, in bytes; 0 where the system does not tell. */

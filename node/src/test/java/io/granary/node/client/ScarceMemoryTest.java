@@ -7,6 +7,7 @@ import io.granary.node.config.BadValueException;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.command.Errors;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ScarceMemoryTest {
 
     private static final int KB = 1024;
-    private static final String NO_MEMORY = '-' + ClientRegistry.NO_MEMORY.text() + "\r\n";
+    private static final String NO_MEMORY = '-' + Errors.BEYOND_LIMIT.text() + "\r\n";
 
     private final LoopFixture loop = new LoopFixture(List.of());
 

@@ -3,11 +3,12 @@ package io.granary.node.dispatch;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.node.process.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
 class LongRepliesTest {
 
-    private final LongReplies replies = new LongReplies(() -> 100);
+    private final LongReplies replies = new LongReplies(() -> 100, MemoryBudget.unlimited());
 
     @Test
     void aReplyMayTakeHalfOfTheMemoryThatWasLeft() {

@@ -143,10 +143,10 @@ class MemoryBudgetTest {
     @Test
     void neitherBuffersNorScriptsTakeTheRoomOfTheData() {
         take(MemoryPart.CLIENTS, 60);
-        assertThat(budget.dataBytesMax()).isEqualTo((1024 - 48 - 140 - 30) * MB);
+        assertThat(budget.dataBytesMax()).isEqualTo((1024 - 48 - 140) * MB / 32 * 31);
         container.jvmMb = 300;
         pass(1);
-        assertThat(budget.dataBytesMax()).isBetween(configuration.number("maxmemory").value(), 800 * MB);
+        assertThat(budget.dataBytesMax()).isEqualTo(configuration.number("maxmemory").value());
     }
 
     @Test

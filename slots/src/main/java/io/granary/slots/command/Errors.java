@@ -30,6 +30,8 @@ public final class Errors {
     public static final CommandException BUSY_KEY = new CommandException("BUSYKEY Target key name already exists.");
     public static final CommandException OUT_OF_MEMORY =
             new CommandException("OOM command not allowed when used memory > 'maxmemory'.");
+    public static final CommandException BEYOND_LIMIT = new CommandException("OOM the request needs more memory than the container of "
+            + "this node has left. Give the node more memory (memory-limit), or lower maxmemory");
     public static final CommandException LOADING =
             new CommandException("LOADING Redis is loading the dataset in memory");
     public static final CommandException MASTER_DOWN = new CommandException(

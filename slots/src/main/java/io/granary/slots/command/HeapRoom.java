@@ -14,6 +14,9 @@ public final class HeapRoom {
     /** The arguments of a shorter request are copied without a measurement. */
     private static final int SHORT_REQUEST_BYTES = 1024;
 
+    /** Up to this size, an allocation or a whole share does not ask the budget of the process. So small requests work in a full node. */
+    private static final long SMALL_BYTES = 1 << 20;
+
     private HeapRoom() {}
 
     /** Requires room for so many further bytes. This takes about a microsecond. */
@@ -21,11 +24,14 @@ public final class HeapRoom {
         if (!JavaHeap.hasRoom(bytes)) {
             throw FULL;
         }
+        if (bytes > SMALL_BYTES && JavaHeap.budget().refuses(bytes, false)) {
+            throw Errors.BEYOND_LIMIT;
+        }
     }
 
     /** Whether an error says that the heap is full at the moment. Such an error says nothing about the request or the data. */
     public static boolean isFull(CommandException error) {
-        return error.text().equals(FULL.text());
+        return error.text().equals(FULL.text()) || error.text().equals(Errors.BEYOND_LIMIT.text());
     }
 
     /**
@@ -33,7 +39,8 @@ public final class HeapRoom {
      * free, the work itself is too large, and this method returns. The work must have dropped its objects.
      */
     public static void repeatIfCrowded(String error) {
-        if (error.equals(FULL.text()) && !JavaHeap.hasRoom(Runtime.getRuntime().maxMemory() / 8)) {
+        if (error.equals(Errors.BEYOND_LIMIT.text())
+                || error.equals(FULL.text()) && !JavaHeap.hasRoom(Runtime.getRuntime().maxMemory() / 8)) {
             throw new MemoryExhaustedException(error);
         }
     }
@@ -47,6 +54,9 @@ public final class HeapRoom {
 
     /** Takes a part of a share. */
     public static void take(HeapShare share, long bytes) {
+        if (share.taken() + bytes > SMALL_BYTES && JavaHeap.budget().refuses(bytes, true)) {
+            throw Errors.BEYOND_LIMIT;
+        }
         if (!share.take(bytes)) {
             throw share.taken() + bytes > share.bytes() ? new CommandException(share.refusal()) : FULL;
         }

@@ -203,6 +203,7 @@ public final class KeyCommands {
         if (previous != SlotStore.NONE && !replace) {
             return false;
         }
+        call.requireMemory(call.store().memoryUsage(source));
         int formerType = call.formerType(target, previous);
         long copy = call.copy(call.store(), source, target, 2, call.store().expiry(source));
         announce(target, previous, copy);

@@ -32,7 +32,27 @@ public final class JavaHeap {
             .filter(pool -> pool.getType() == MemoryType.HEAP)
             .filter(pool -> pool.getName().contains("Old") || pool.getName().contains("Tenured")).toList();
 
+    /** Like the heap, it belongs to the process. */
+    private static volatile Budget budget = (_, _) -> false;
+
+    /** The limit of the process, which may have no room for a heap of the full size. */
+    @FunctionalInterface
+    public interface Budget {
+
+        /** @param ofClient false if the bytes may also be for a change from a file or another node, which no limit refuses */
+        boolean refuses(long bytes, boolean ofClient);
+    }
+
     private JavaHeap() {}
+
+    /** Only a node that has the process for itself calls this. */
+    public static void budget(Budget ofProcess) {
+        budget = ofProcess;
+    }
+
+    public static Budget budget() {
+        return budget;
+    }
 
     /** Whether there is room for so many further bytes. */
     public static boolean hasRoom(long bytes) {

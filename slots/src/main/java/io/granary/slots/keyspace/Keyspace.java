@@ -555,7 +555,7 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Frees a bounded part of the flushed records and of the large values that were removed. Returns whether there is more. */
-    boolean freeFlushed() {
+    public boolean freeFlushed() {
         return reclaimer.step();
     }
 

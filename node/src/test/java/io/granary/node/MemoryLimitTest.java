@@ -1,0 +1,137 @@
+package io.granary.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients see of a node with a {@code memory-limit}. */
+@Tag("system")
+class MemoryLimitTest {
+
+    private static final long MB = 1 << 20;
+    private static final int VALUE_BYTES = 16_000;
+    private static final String WRITTEN = Integer.toString(VALUE_BYTES);
+    private static final String REFUSED = "OOM command not allowed when used memory > 'memory-limit'.";
+
+    private int keys;
+
+    private static TestNode node(String maxmemory, String... more) {
+        return TestNode.start(Stream.concat(Stream.of("--memory-limit", "16mb", "--maxmemory", maxmemory,
+                "--maxmemory-policy", "allkeys-lru", "--repl-diskless-sync-delay", "0"), Stream.of(more)).toArray(String[]::new));
+    }
+
+    /** Returns the first error, or {@link #WRITTEN}. */
+    private String write(Connection client, int mb) {
+        String reply = WRITTEN;
+        for (long bytes = 0; bytes < mb * MB && reply.equals(WRITTEN); bytes += VALUE_BYTES) {
+            reply = client.ask("SETRANGE", "key" + keys++, Integer.toString(VALUE_BYTES - 1), "x").text();
+        }
+        return reply;
+    }
+
+    private static long info(Connection client, String field) {
+        return client.ask("INFO").text().lines().filter(line -> line.startsWith(field + ":"))
+                .mapToLong(line -> Long.parseLong(line.substring(field.length() + 1))).findFirst().orElseThrow();
+    }
+
+    @Simulated
+    void withoutMaxmemoryAFullNodeEvictsNothingAndServesReadsAndDeletions() {
+        try (TestNode node = node("0"); Connection client = node.connect()) {
+            assertThat(write(client, 20)).isEqualTo(REFUSED);
+            assertThat(info(client, "evicted_keys")).isZero();
+            assertThat(info(client, "mem_budget_data")).isBetween(13 * MB, 15 * MB);
+            await().until(() -> client.cli("PROBLEMS").contains("its memory is full (memory-limit 16.00M)"));
+            assertThat(client.ask("GET", "key0").text()).hasSize(VALUE_BYTES);
+            assertThat(client.ask("DEL", "key0", "key1", "key2").text()).isEqualTo("3");
+            assertThat(client.cli("SET", "small", "1")).isEqualTo("OK");
+            client.configure("memory-limit", "0");
+            assertThat(write(client, 4)).isEqualTo(WRITTEN);
+        }
+    }
+
+    @Simulated
+    void aCacheWhoseMaxmemoryIsTooHighEvictsOnlyForItsWrites() {
+        try (TestNode node = node("1gb"); Connection client = node.connect()) {
+            assertThat(write(client, 20)).isEqualTo(WRITTEN);
+            assertThat(info(client, "memory_limit_used")).isLessThan(15 * MB);
+            String size = client.cli("DBSIZE");
+            client.configure("memory-limit", "8mb");
+            assertThat(write(client, 1)).isEqualTo(REFUSED);
+            assertThat(client.cli("DBSIZE")).isEqualTo(size);
+        }
+    }
+
+    @Simulated
+    void storedDataAboveTheLimitAreLoadedAndKept(@TempDir Path folder) {
+        try (TestNode before = node("20mb", "--dir", folder.toString(), "--memory-limit", "0"); Connection client = before.connect()) {
+            assertThat(write(client, 17)).isEqualTo(WRITTEN);
+            assertThat(client.cli("SAVE")).isEqualTo("OK");
+        }
+        try (TestNode after = node("20mb", "--dir", folder.toString()); Connection client = after.connect()) {
+            await().until(() -> client.cli("PROBLEMS").contains("its memory is full"));
+            assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(keys));
+        }
+    }
+
+    @Simulated
+    void aSlowReaderWaitsAndCostsNoKey() {
+        try (TestNode node = node("auto"); Connection client = node.connect(); Connection slow = Connection.raw(node.port(), 4096)) {
+            write(client, 12);
+            int requests = 1200;
+            slow.send("GET key0\r\n".repeat(requests));
+            await().until(() -> info(client, "memory_pressure") > 0);
+            slow.request("PING");
+            assertThat(client.cli("SET", "small", "1")).isEqualTo("OK");
+            assertThat(info(client, "keyspace_hits")).isLessThan(requests);
+            for (int i = 0; i < requests; i++) {
+                assertThat(slow.frame().text()).hasSize(VALUE_BYTES);
+            }
+            assertThat(slow.frame().text()).isEqualTo("PONG");
+            assertThat(info(client, "evicted_keys")).isZero();
+        }
+    }
+
+    @Simulated
+    void flushedKeysGiveWayToNewOnes() {
+        try (TestNode node = node("auto", "--maxmemory-policy", "noeviction"); Connection client = node.connect()) {
+            write(client, 12);
+            client.ask("FLUSHALL");
+            await().until(() -> info(client, "mem_budget_flushed") >= 12 * MB);
+            assertThat(write(client, 12)).isEqualTo(WRITTEN);
+            assertThat(info(client, "memory_limit_used")).isLessThan(16 * MB);
+        }
+    }
+
+    @Simulated
+    void aCopyThatDoesNotFitIsRefused() {
+        try (TestNode node = node("auto"); Connection client = node.connect()) {
+            client.ask("SETRANGE", "large", "9000000", "x");
+            assertThat(client.ask("COPY", "large", "second").text()).startsWith("OOM").contains("memory-limit");
+            assertThat(client.ask("DBSIZE").text()).isEqualTo("1");
+        }
+    }
+
+    @Simulated
+    void aFullReplicaStopsReadingUntilItHasRoom() {
+        try (TestNode primary = node("0", "--memory-limit", "0"); TestNode replica = node("auto");
+                Connection ofPrimary = primary.connect(); Connection ofReplica = replica.connect()) {
+            ofReplica.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
+            write(ofPrimary, 1);
+            assertThat(ofPrimary.ask("WAIT", "1", "5000").text()).isEqualTo("1");
+            write(ofPrimary, 20);
+            assertThat(ofPrimary.ask("WAIT", "1", "2000").text()).isEqualTo("0");
+            assertThat(info(ofReplica, "memory_limit_used")).isLessThan(16 * MB);
+            assertThat(ofReplica.cli("PROBLEMS")).contains("takes no changes from its primary");
+            ofReplica.configure("memory-limit", "32mb");
+            assertThat(ofPrimary.ask("WAIT", "1", "5000").text()).isEqualTo("1");
+            assertThat(ofReplica.ask("DBSIZE").text()).isEqualTo(Integer.toString(keys));
+        }
+    }
+}
