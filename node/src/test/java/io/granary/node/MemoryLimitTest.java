@@ -17,7 +17,7 @@ class MemoryLimitTest {
 
     private static final long MB = 1 << 20;
     private static final int VALUE_BYTES = 16_000;
-    private static final String WRITTEN = Integer.toString(VALUE_BYTES);
+    private static final String WRITTEN = "OK";
     private static final String REFUSED = "OOM command not allowed when used memory > 'memory-limit'.";
 
     private int keys;
@@ -31,7 +31,7 @@ class MemoryLimitTest {
     private String write(Connection client, int mb) {
         String reply = WRITTEN;
         for (long bytes = 0; bytes < mb * MB && reply.equals(WRITTEN); bytes += VALUE_BYTES) {
-            reply = client.ask("SETRANGE", "key" + keys++, Integer.toString(VALUE_BYTES - 1), "x").text();
+            reply = client.ask("SET", "key" + keys++, "x".repeat(VALUE_BYTES)).text();
         }
         return reply;
     }

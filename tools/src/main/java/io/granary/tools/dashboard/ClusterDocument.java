@@ -13,6 +13,7 @@ import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.MigrationJob;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,10 +43,12 @@ record ClusterDocument(
     /**
      * @param shard the number of the shard; -1 if it is not known
      * @param slots the first and last slots of the ranges, one after the other
+     * @param memoryParts the bytes of each part of the budget that the node reports, and its {@code limit}
      */
     record Node(
             String id, int shard, String address, String hostname, String zone, String primary, String state, String problem, int[] slots,
-            int slotCount, long keys, long memoryMax, long blocked, String version, long uptime, List<@Nullable Double> values) {}
+            int slotCount, long keys, long memoryMax, long blocked, String version, long uptime, List<@Nullable Double> values,
+            Map<String, Long> memoryParts) {}
 
     /** Slots that are moving now. */
     record Move(String source, String target, int[] slots, String state) {}
@@ -82,7 +85,17 @@ record ClusterDocument(
                 node.state().name().toLowerCase(Locale.ROOT).replace('_', '-'), node.problem() == null ? "" : node.problem(),
                 ranges(node.slots()), node.slots().size(), node.keys(), node.sample().count("maxmemory"),
                 node.sample().count("blocked_clients"), node.sample().info().version(), node.sample().count("uptime_in_seconds"),
-                values(node.activity()));
+                values(node.activity()), memoryParts(node.sample()));
+    }
+
+    private static Map<String, Long> memoryParts(Sample sample) {
+        Map<String, Long> parts = new LinkedHashMap<>();
+        for (String part : List.of("data", "gaps", "flushed", "snapshot", "log", "moves", "clients", "runtime")) {
+            parts.put(part, sample.count("mem_budget_" + part));
+        }
+        parts.put("limit", sample.count("memory_limit"));
+        parts.values().removeIf(bytes -> bytes == 0);
+        return parts;
     }
 
     private static int[] ranges(SlotSet slots) {

@@ -78,6 +78,7 @@ function update(cluster, node, busiest, chosen) {
   say(facts, node.problem ? node.problem : node.primary ? `lag ${bytes(lag)}${place}`
     : `${cluster.cluster ? `${count(node.slotCount)} slots · ` : ''}${amount(node.keys)} ${node.keys === 1 ? 'key' : 'keys'} · ${used}${place}`);
   load.style.width = `${100 * (operations ?? 0) / busiest}%`;
+  const budget = Object.entries(node.memoryParts ?? {}).map(([part, size]) => `${part} ${bytes(size)}`).join(', ');
   button.title = `${node.address}${node.zone && ` in ${node.zone}`}, ${role}, ${STATES[node.state]}${node.problem ? ': ' + node.problem : ''}\n`
-    + `${amount(operations)} operations/s, 99 % within ${microseconds(high)}, ${bytes(memory)}\n${node.version}`;
+    + `${amount(operations)} operations/s, 99 % within ${microseconds(high)}, ${bytes(memory)}\n${budget && `${budget}\n`}${node.version}`;
 }
