@@ -60,6 +60,10 @@ public record BusHeader(
 
     /** The sender has {@code cluster-promise}. Release 0.3 does not say so. */
     public static final int HAS_PROMISE = 1 << 19;
+    /** The sender takes no data ({@code cluster-witness}). */
+    public static final int WITNESS = 1 << 22;
+    /** The sender understands a {@link VoterList}. Release 0.4 and other servers do not. */
+    public static final int COUNTS_NAMED_VOTERS = 1 << 23;
 
     /** The sender tells a node the owners that it has missed, in a cluster of any size. Release 0.3 does so up to 25 primaries. */
     public static final int COMPARES_OWNERS = 1 << 24;

@@ -31,6 +31,8 @@ public final class ClusterView {
     private final List<LinkView> links;
     private final MessageCounts counts;
     private final HandOvers handOvers;
+    private final VoterList voters;
+    private final List<NodeId> witnesses;
 
     /** Computed at the first use. Each thread gets an equal list. */
     private volatile @Nullable List<OwnedRange> ranges;
@@ -70,7 +72,9 @@ public final class ClusterView {
             int size,
             List<LinkView> links,
             MessageCounts counts,
-            HandOvers handOvers) {
+            HandOvers handOvers,
+            VoterList voters,
+            List<NodeId> witnesses) {
         this.myself = myself;
         this.nodes = List.copyOf(nodes);
         this.owners = owners;
@@ -83,6 +87,17 @@ public final class ClusterView {
         this.links = List.copyOf(links);
         this.counts = counts;
         this.handOvers = handOvers;
+        this.voters = voters;
+        this.witnesses = List.copyOf(witnesses);
+    }
+
+    /** The view of a cluster that has never named voters. */
+    public ClusterView(
+            NodeView myself, List<NodeView> nodes, Owners owners, SlotSet mine, Map<Integer, NodeView> migrating,
+            Map<Integer, NodeView> importing, String downReason, long currentEpoch, int size, List<LinkView> links, MessageCounts counts,
+            HandOvers handOvers) {
+        this(myself, nodes, owners, mine, migrating, importing, downReason, currentEpoch, size, links, counts, handOvers, VoterList.FIRST,
+                List.of());
     }
 
     public NodeView myself() {
@@ -225,6 +240,16 @@ public final class ClusterView {
     /** The number of primaries with at least one slot. */
     public int size() {
         return size;
+    }
+
+    public VotersView voters() {
+        return new VotersView(voters, ranges().stream().map(range -> range.owner().id()).distinct().sorted().toList(), witnesses);
+    }
+
+    /** Whether a node is known, and neither PFAIL nor FAIL. */
+    public boolean reaches(NodeId id) {
+        NodeView node = node(id);
+        return node != null && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL);
     }
 
     public List<LinkView> links() {

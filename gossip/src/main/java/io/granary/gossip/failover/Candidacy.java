@@ -39,6 +39,7 @@ final class Candidacy {
     private final ClusterState state;
     private final Messages messages;
     private final UnresolvedElections unresolved;
+    private final Votes votes;
 
     /** The voters that have voted, each with its config epoch at that time. */
     private final Map<Node, Long> voters = new HashMap<>();
@@ -62,10 +63,11 @@ final class Candidacy {
     private long askAgainMs;
     private boolean ended;
 
-    Candidacy(ClusterState state, Messages messages, UnresolvedElections unresolved, Node primary, FailoverOrder order) {
+    Candidacy(ClusterState state, Messages messages, UnresolvedElections unresolved, Votes votes, Node primary, FailoverOrder order) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
+        this.votes = votes;
         this.primary = primary;
         this.order = order;
         this.begunMs = state.nowMs;
@@ -111,13 +113,14 @@ final class Candidacy {
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
         askAgainMs = state.nowMs + pauseMs;
         if (!isOvertaken()) {
-            requestVotes(state.nodes().stream().filter(node -> node.isVoter() && !voters.containsKey(node)).toList());
+            requestVotes(state.voters.all().stream().filter(node -> !voters.containsKey(node)).toList());
         }
     }
 
     /** If another candidate has asked in this epoch while the requests waited for the disk, they would only split the votes. */
     private void requestVotes(Collection<Node> nodes) {
-        messages.requestVotes(nodes, order, slots, () -> !ended && !rivalled);
+        votes.request(nodes, messages.voteRequest(order, slots), () -> !ended && !rivalled,
+                () -> voters.put(state.myself, UnresolvedElections.NO_OWNER));
     }
 
     /** Another candidate asks for votes: each voter has only one in an epoch. */
@@ -127,19 +130,20 @@ final class Candidacy {
 
     /** A node has voted; returns whether the vote is of this election. */
     boolean voted(Node voter, BusHeader vote) {
-        boolean counts = isAsking() && vote.currentEpoch() == epoch && voter.isVoter();
+        boolean counts = isAsking() && vote.currentEpoch() == epoch && state.voters.includes(voter);
         if (counts) {
-            voters.put(voter, vote.configEpoch());
+            voters.put(voter, unresolved.epochAsOwner(vote));
         }
         return counts;
     }
 
-    /**
-     * The number of valid votes. The primary's own vote counts if it hands over, because an operator has ordered it or because
-     * the primary has lost data.
-     */
     int votes() {
-        return unresolved.countVotes(voters, isOrdered() || primary.behind ? epoch : 0);
+        return voters.size();
+    }
+
+    /** The primary's own vote counts if it hands over, because an operator has ordered it or because the primary has lost data. */
+    boolean hasMajority() {
+        return unresolved.isMajority(voters, isOrdered() || primary.behind ? epoch : 0);
     }
 
     /**

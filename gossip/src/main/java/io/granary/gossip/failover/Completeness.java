@@ -78,7 +78,7 @@ final class Completeness {
         CountedReplicas counted = counted(primary);
         boolean all = hasLostData(primary) && (isPromised(primary) || state.data.replication().counted() != null);
         return state.nodes().stream().filter(node -> node != state.myself)
-                .filter(node -> all ? !node.isVoter() && node.shard().equals(primary.shard()) && !isForeign(node)
+                .filter(node -> all ? !node.ownsSlots() && node.shard().equals(primary.shard()) && !isForeign(node)
                         : counted != null && counted.nodes().contains(node.id)).toList();
     }
 

@@ -22,11 +22,11 @@ final class DepartedVoters {
         if (state.nowMs > untilMs) {
             departed = 0;
         }
-        if (state.size() < voters) {
-            departed += voters - state.size();
+        if (state.ownerCount() < voters) {
+            departed += voters - state.ownerCount();
             untilMs = Math.max(untilMs, state.nowMs + 2 * Pledges.lengthMs(state));
         }
-        voters = state.size();
+        voters = state.ownerCount();
     }
 
     boolean mayBackALease() {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * How this replica becomes the primary of its shard: its primary has failed, or an operator has ordered a failover
  * (clusterHandleSlaveFailover in Redis's cluster_legacy.c; "Replica election and promotion" in the cluster specification).
  *
- * <p>THE VOTE. The replica adds one to the current epoch and asks all primaries for a vote in that epoch. Each primary with
- * slots gives at most one vote per epoch (see {@link Votes}). Failed primaries count towards the majority. With a majority
+ * <p>THE VOTE. The replica adds one to the current epoch and asks all voters for a vote in that epoch. Each voter
+ * gives at most one vote per epoch (see {@link Votes}). Failed voters count towards the majority. With a majority
  * of votes the epoch belongs to this node alone: it becomes its config epoch, and under it the node claims the slots of its
  * primary. A vote counts only for the epoch that it names. A late vote from an earlier election proves nothing about this
  * one. (Redis counts it, and can so elect two nodes in one epoch.) The winner gives no vote in the epoch that it has won.
@@ -70,6 +70,7 @@ public final class Election {
     private final ManualFailover manualFailover;
     private final OwnRole role;
     private final UnresolvedElections unresolved;
+    private final Votes votes;
     private final Completeness completeness;
     private final ElectionRank rank;
     private final ShardTurns turns;
@@ -86,12 +87,13 @@ public final class Election {
     private long complainedMs;
 
     public Election(
-            ClusterState state, Messages messages, ManualFailover manualFailover, OwnRole role, UnresolvedElections unresolved) {
+            ClusterState state, Messages messages, ManualFailover manualFailover, OwnRole role, FailoverSafety safety) {
         this.state = state;
         this.messages = messages;
         this.manualFailover = manualFailover;
         this.role = role;
-        this.unresolved = unresolved;
+        this.unresolved = safety.unresolved();
+        this.votes = safety.votes();
         this.completeness = new Completeness(state, messages);
         this.rank = new ElectionRank(state);
         this.turns = new ShardTurns(state);
@@ -122,10 +124,15 @@ public final class Election {
         }
     }
 
+    /** The list of voters has another version, so the election begins anew. */
+    public void votersChanged() {
+        end();
+    }
+
     /** To be called after every input: does what is due. */
     public void step() {
         decide();
-        if (candidacy == null || candidacy.votes() < state.quorum()) {
+        if (candidacy == null || !candidacy.hasMajority()) {
             manualFailover.lacksMajority();
         }
         state.failover.standing = candidacy != null && candidacy.isAsking();
@@ -233,7 +240,7 @@ public final class Election {
 
     private void begin(Node primary) {
         end();
-        Candidacy begun = new Candidacy(state, messages, unresolved, primary, manualFailover.order());
+        Candidacy begun = new Candidacy(state, messages, unresolved, votes, primary, manualFailover.order());
         candidacy = begun;
         completeness.begin();
         if (begun.isOrdered()) {
@@ -265,13 +272,13 @@ public final class Election {
         } else if (own.isOver()) {
             // An election that has expired is lost, even with all votes. The votes may have waited while this process was
             // stalled, and the other nodes no longer count on this replica.
-            Node silent = own.votes() >= state.quorum() ? completeness.silent(own.primary) : null;
+            Node silent = own.hasMajority() ? completeness.silent(own.primary) : null;
             complain(own.primary, silent == null ? "Failover attempt expired." : "Failover attempt expired. Replica " + silent
                     + " may have writes that I lack (cluster-write-quorum). If it is lost for good, send me CLUSTER FAILOVER FORCE.");
             timesOvertaken = own.isOvertaken() ? timesOvertaken + 1 : 0;
             notBeforeMs = state.nowMs + pauseMs(own.isOvertaken() && !own.isOrdered());
             end();
-        } else if (own.votes() >= state.quorum()) {
+        } else if (own.hasMajority()) {
             if (own.isOrdered() ? manualFailover.mayLead() : completeness.isProven(own.primary)) {
                 win(own);
             }
@@ -338,7 +345,7 @@ public final class Election {
         complainedMs = state.nowMs;
         state.notice("Currently unable to failover: " + reason);
         if (candidacy != null) {
-            state.notice("Needed quorum: " + state.quorum() + ". Number of votes received so far: " + candidacy.votes());
+            state.notice("Needed quorum: " + state.voters.quorum() + ". Number of votes received so far: " + candidacy.votes());
         }
     }
 }

@@ -94,7 +94,7 @@ final class Exclusion {
     }
 
     private String findRefusal() {
-        boolean large = state.size() > KnownOwners.ALL_TOLD_MOST;
+        boolean large = state.ownerCount() > KnownOwners.ALL_TOLD_MOST;
         return state.nodes().stream()
                 .filter(node -> tellingLittle.contains(node) || large && node.newest != null && !node.comparesOwners).findFirst()
                 .map(node -> "node " + node + " runs another server or an earlier release").orElse("");

@@ -96,6 +96,12 @@ public final class FailoverSafety {
         exclusion.answered(node, pong);
     }
 
+    /** The list of voters has another version. */
+    public void votersChanged() {
+        lease.votersChanged();
+        reelection.votersChanged();
+    }
+
     public void tick() {
         unresolved.tick();
         votes.tick();

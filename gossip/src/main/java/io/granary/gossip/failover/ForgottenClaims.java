@@ -43,7 +43,7 @@ final class ForgottenClaims {
     /** To be called while the state is that of the nodes file. */
     void noteFile() {
         Node me = state.myself;
-        ofOthers = state.nodes().stream().filter(node -> node != me && node.isVoter())
+        ofOthers = state.nodes().stream().filter(node -> node != me && node.ownsSlots())
                 .map(node -> new Claim(node.configEpoch, node.slots())).toList();
         ownInFile = me.slots();
         earliestEpoch = me.isPrimary() ? me.configEpoch : state.myConfigEpoch() + 1;
@@ -84,7 +84,7 @@ final class ForgottenClaims {
 
     private boolean hasSuccessor(PingExtension.ReturnedClaim claim) {
         return state.nodes().stream().anyMatch(node -> node.configEpoch > claim.configEpoch() && node.shard().equals(claim.shard())
-                && node.isVoter());
+                && node.ownsSlots());
     }
 
     private SlotSet withoutLaterOwners(PingExtension.ReturnedClaim claim) {

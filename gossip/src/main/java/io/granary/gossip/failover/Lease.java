@@ -4,7 +4,6 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.Output;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.WeakHashMap;
 
@@ -17,11 +16,11 @@ import java.util.WeakHashMap;
  *
  * <p>THE RULE. In its answer to a ping, every voter pledges not to vote against the sender for some time ({@link Pledges}).
  * The voter counts the time from when it received the ping, and the primary from when it sent the ping. So the pledge ends
- * first for the primary. Their clocks need to agree only on the length of a second. This primary counts as one of the voters.
- * While a majority of them keeps its pledges, no replica can have the votes of a majority, because at least one voter would
+ * first for the primary. Their clocks need to agree only on the length of a second. If this primary votes, it counts itself.
+ * While a majority keeps its pledges, no replica can have the votes of a majority, because at least one voter would
  * belong to both majorities.
  *
- * <p>WHICH VOTERS COUNT. The pledge of a voter whose own place is contested ({@link UnresolvedElections}) does not count.
+ * <p>WHICH VOTERS COUNT. The pledge of an owner whose own place is contested ({@link UnresolvedElections}) does not count.
  * A redis-server or Valkey node pledges nothing. Its answer counts for one node timeout, because it takes that long to
  * suspect a node, and a node is mostly replaced only when a majority suspects it. That is no guarantee: suspicions are kept
  * for two node timeouts. So in a mixed cluster the lease shortens the time in which writes can be lost, but does not end
@@ -63,7 +62,8 @@ public final class Lease {
     private final ClusterState state;
     private final UnresolvedElections unresolved;
     private final Map<Node, Pledge> pledges = new WeakHashMap<>();
-    private long[] endsMs = new long[16];
+    /** The end of the lease that the voters of an earlier version have given. */
+    private long earlierUntilMs;
     private long toldMs = Long.MIN_VALUE;
     private long seenChanges = -1;
 
@@ -71,7 +71,7 @@ public final class Lease {
     private long nextMs;
 
     /**
-     * The epoch in which this primary has voted for its successor in a manual failover; 0 if there is none. The successor takes
+     * The epoch in which this primary has agreed to its successor in a manual failover; 0 if there is none. The successor takes
      * over only after this primary has paused its writes.
      */
     private long agreedEpoch;
@@ -96,7 +96,7 @@ public final class Lease {
         if (stamp.pledgeMs() > 0) {
             answered = true;
             long untilMs = voter.askedMs + stamp.pledgeMs() - stamp.pledgeMs() / DRIFT_SHARE - ROUNDING_MS;
-            pledges.put(voter, new Pledge(untilMs, pong.configEpoch()));
+            pledges.put(voter, new Pledge(untilMs, unresolved.epochAsOwner(pong)));
         }
     }
 
@@ -110,15 +110,31 @@ public final class Lease {
         pledges.remove(node);
     }
 
-    /** This primary has voted for a replica that leads only when this node has paused its writes. */
-    void votedForSuccessor(long electionEpoch) {
-        agreedEpoch = electionEpoch;
+    /**
+     * This node votes for a candidate, or has no vote. The election does not end the lease if the candidate leads only after this primary
+     * has paused its writes, and no earlier election is open.
+     */
+    void agreeTo(Node candidate, BusHeader request) {
+        if (request.spares(state.myself.id) && (!isContested() || unresolved.agrees(state.myself, candidate, request.currentEpoch()))) {
+            agreedEpoch = request.currentEpoch();
+        }
+    }
+
+    /** Pledges of different versions never add up. The lease keeps its end, unless it had none: the new voters could not outwait that. */
+    void votersChanged() {
+        earlierUntilMs = toldMs == Long.MAX_VALUE ? NO_PLEDGE_MS : toldMs;
+        dropPledges();
+    }
+
+    private void dropPledges() {
+        pledges.clear();
+        state.nodes().forEach(node -> node.askedSequence = 0);
     }
 
     /** Whether a replica may have replaced this primary without its consent. */
     boolean isContested() {
         Node me = state.myself;
-        return UnresolvedElections.bars(me, me.configEpoch) && me.contestedEpoch != agreedEpoch;
+        return UnresolvedElections.bars(me, state.storedConfigEpoch) && me.contestedEpoch != agreedEpoch;
     }
 
     /** To be called after every input, after the view was updated. Reports the end of the lease if it has changed. */
@@ -127,9 +143,9 @@ public final class Lease {
         if (seenChanges == state.changes() && (!answered || state.nowMs < nextMs)) {
             return;
         }
-        nextMs = state.nowMs + state.size() / VOTERS_A_MS;
+        nextMs = state.nowMs + state.ownerCount() / VOTERS_A_MS;
         answered = false;
-        seenChanges = state.failover.succeeded == null ? state.changes() : -1;
+        seenChanges = state.failover.succeeded == null && state.storedConfigEpoch == state.myself.configEpoch ? state.changes() : -1;
         long untilMs = untilMs();
         if (untilMs != toldMs) {
             toldMs = untilMs;
@@ -142,12 +158,12 @@ public final class Lease {
      * their pledges to the primary that it was before, so it has to ask them again.
      */
     private void forgetOldPledges() {
-        boolean leads = state.myself.isVoter();
+        boolean leads = state.myself.ownsSlots();
         boolean pausedNow = state.failover.pausedOffset >= 0;
         seenChanges = leads != leading || paused != pausedNow ? -1 : seenChanges;
         if (leads != leading || paused && !pausedNow) {
-            pledges.clear();
-            state.nodes().forEach(node -> node.askedSequence = 0);
+            dropPledges();
+            earlierUntilMs = NO_PLEDGE_MS;
             agreedEpoch = 0;
         }
         leading = leads;
@@ -164,7 +180,7 @@ public final class Lease {
         if (me.isReplica()) {
             return Long.MIN_VALUE;
         }
-        if (!me.isVoter()) {
+        if (!me.ownsSlots()) {
             // MIGRATE must not send keys that a successor may have moved
             return state.isSource() && UnresolvedElections.bars(me, me.configEpoch) ? NO_PLEDGE_MS : Long.MAX_VALUE;
         }
@@ -178,29 +194,22 @@ public final class Lease {
         if (isContested() || state.failover.succeeded != null) {
             return NO_PLEDGE_MS;
         }
-        int size = 1;
-        for (Node node : state.nodes()) {
-            if (node != me && node.isVoter()) {
-                if (size > endsMs.length) {
-                    endsMs = Arrays.copyOf(endsMs, 2 * endsMs.length);
-                }
-                endsMs[size - 1] = endMs(node);
-                size++;
-            }
-        }
-        int others = size / 2;
-        if (others == 0) {
-            return Long.MAX_VALUE;
-        }
-        Arrays.sort(endsMs, 0, size - 1);
-        return endsMs[size - 1 - others];
+        return Math.max(earlierUntilMs, state.voters.majorityUntilMs(this::endMs, this::countsAsOwner));
+    }
+
+    private boolean countsAsOwner(Node voter) {
+        Pledge pledge = pledges.get(voter);
+        return pledge == null || UnresolvedElections.countsAsOwner(voter, pledge.epoch);
     }
 
     private long endMs(Node voter) {
-        if (voter.newest == null) {
+        if (voter == state.myself) {
+            return Long.MAX_VALUE;
+        }
+        if (voter.newest == null && !state.voters.list().isNamed()) {
             return voter.answeredPingSentMs == 0 ? NO_PLEDGE_MS : voter.answeredPingSentMs + state.settings.nodeTimeoutMs();
         }
         Pledge pledge = pledges.get(voter);
-        return pledge == null || UnresolvedElections.bars(voter, pledge.epoch) ? NO_PLEDGE_MS : pledge.untilMs;
+        return pledge == null ? NO_PLEDGE_MS : pledge.untilMs;
     }
 }

@@ -57,7 +57,7 @@ public final class OwnRole {
      */
     void follow(Node primary) {
         Node me = state.myself;
-        if (primary == me || me.isVoter()) {
+        if (primary == me || me.ownsSlots()) {
             throw new IllegalStateException(me + " with " + me.slotCount() + " slots can't follow " + primary);
         }
         // The new primary tells its open slots after the sync. Until then, this node must not forget that keys have left its shard.
@@ -220,7 +220,7 @@ public final class OwnRole {
     /** The node that seems to have replaced a primary of this shard which has only slots of open hand-overs left; otherwise null. */
     @Nullable Node successorBesideHandOvers(Node former) {
         boolean keepsNoOthers = former.isPrimary() && state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots());
-        if (keepsNoOthers && !former.isVoter() && state.open.mayHaveKeys()) {
+        if (keepsNoOthers && !former.ownsSlots() && state.open.mayHaveKeys()) {
             // the shard has only keys of slots that move key by key, so the successor has no slots either
             return state.nodes().stream().filter(node -> node != former && node.isPrimary() && node.configEpoch > former.configEpoch
                     && node.shard().equals(former.shard())).findFirst().orElse(null);

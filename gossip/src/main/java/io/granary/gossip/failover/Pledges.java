@@ -49,6 +49,7 @@ public final class Pledges {
 
     /** Since when this node is a voter; -1 while it is none. */
     private long voterSinceMs = -1;
+    private boolean votesAsOwner;
 
     public Pledges(ClusterState state, UnresolvedElections unresolved) {
         this.state = state;
@@ -57,20 +58,23 @@ public final class Pledges {
 
     /** How long pledges are, by the number of primaries with slots. */
     public static long lengthMs(ClusterState state) {
-        return Math.min(longestMs(state), Math.max(USUAL_MOST_MS, PER_PRIMARY_LEAST_MS * state.size()));
+        return Math.min(longestMs(state), Math.max(USUAL_MOST_MS, PER_PRIMARY_LEAST_MS * state.ownerCount()));
     }
 
     /** How long the pledges of a node of any release may be. */
     private static long longestMs(ClusterState state) {
-        long wantedMs = Math.max(LEAST_MS, PER_PRIMARY_MS * state.size());
+        long wantedMs = Math.max(LEAST_MS, PER_PRIMARY_MS * state.ownerCount());
         return Math.min(Math.min(wantedMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
     }
 
     /** To be called after every input. */
     void step() {
-        if (!state.myself.isVoter()) {
+        // while the list changes, a named voter may inherit the vote of an owner, too
+        boolean wasOwner = votesAsOwner;
+        votesAsOwner = state.voters.includesAsOwner(state.myself);
+        if (!state.voters.includes(state.myself)) {
             voterSinceMs = -1;
-        } else if (voterSinceMs < 0) {
+        } else if (voterSinceMs < 0 || votesAsOwner && !wasOwner) {
             voterSinceMs = state.nowMs;
         }
     }
@@ -105,10 +109,10 @@ public final class Pledges {
      * paused its writes gets none either: it does not need one, and its successor would have to wait.
      */
     private boolean deserves(Node primary, BusHeader ping) {
-        return state.myself.isVoter()
+        return state.voters.includes(state.myself)
                 && ping.stamp() != null
                 && ping.isPrimary()
-                && primary.isVoter()
+                && primary.ownsSlots()
                 && !primary.paused
                 && !ping.has(BusHeader.PAUSED)
                 && !ping.stamp().behind()
@@ -144,7 +148,7 @@ public final class Pledges {
 
     /** Whether this node is still bound by a pledge to that node. */
     public boolean bind(Node node) {
-        return state.myself.isVoter() && !node.paused && !node.behind && state.nowMs <= untilMs.getOrDefault(node, 0L);
+        return state.voters.includes(state.myself) && !node.paused && !node.behind && state.nowMs <= untilMs.getOrDefault(node, 0L);
     }
 
     /**

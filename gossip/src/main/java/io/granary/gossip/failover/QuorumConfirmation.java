@@ -1,6 +1,7 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.Electorate;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -10,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * One question of this node to others, asked until they have answered: do you have on disk that I own what I claim, in my
@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * <p>THE SAME MAJORITY ANSWERS TWICE, so that all its members were voters at one moment. Otherwise a voter could confirm, and be replaced
  * by a replica that knows nothing of the question. The voters of that replica call the old voter contested only until it follows its
  * successor. If they confirmed after that, this node would count the old answer with theirs. One round is enough if this node or the old
- * voter takes part in each such election, as among four voters.
+ * voter takes part in each such election, as among four voters. It is also enough for named voters, which no node replaces.
  *
  * <p>A redis-server or Valkey node does not know the question. Its answer to a later ping counts instead.
  */
@@ -33,6 +33,7 @@ public final class QuorumConfirmation {
     private final ClusterState state;
     private final Messages messages;
     private final long epoch;
+    private long votersVersion;
     private long askedFrom;
     private long askedFromMs;
     private long nextReminderMs;
@@ -41,7 +42,7 @@ public final class QuorumConfirmation {
     private final Map<Node, Long> given = new HashMap<>();
 
     /** The voters that have confirmed in any earlier round. Each further round adds one at least, so the rounds end. */
-    private final Set<Node> witnesses = new HashSet<>();
+    private final Set<Node> earlier = new HashSet<>();
 
     /** Begins a question. An answer counts only if its current epoch is at least {@code epoch}. */
     public QuorumConfirmation(ClusterState state, Messages messages, long epoch) {
@@ -51,7 +52,16 @@ public final class QuorumConfirmation {
         beginRound();
     }
 
+    /** Answers in different versions of the list of voters never add up. */
+    private void dropOldAnswers() {
+        if (votersVersion != state.voters.list().version()) {
+            earlier.clear();
+            beginRound();
+        }
+    }
+
     private void beginRound() {
+        votersVersion = state.voters.list().version();
         askedFrom = messages.sequence();
         askedFromMs = state.nowMs;
         nextReminderMs = state.nowMs;
@@ -60,7 +70,7 @@ public final class QuorumConfirmation {
 
     /** Asks the voters that have not answered yet. */
     public void ask() {
-        ask(voters());
+        ask(state.voters.all());
     }
 
     /** As {@link #ask()}, but less often the longer the round takes. Otherwise many moves of slots would keep slow voters busy. */
@@ -73,6 +83,7 @@ public final class QuorumConfirmation {
 
     /** Asks those of these nodes that have not answered yet. */
     public void ask(Collection<Node> nodes) {
+        dropOldAnswers();
         for (Node node : nodes) {
             if (node == state.myself || given.containsKey(node) || node.link == null || !node.link.up) {
                 continue;
@@ -87,7 +98,8 @@ public final class QuorumConfirmation {
 
     public void answered(Node node, BusHeader pong) {
         if (pong.requireStamp().answered() > askedFrom && pong.currentEpoch() >= epoch) {
-            given.put(node, pong.configEpoch());
+            boolean onlyNamed = state.voters.names(node) && !pong.isPrimary();
+            given.put(node, onlyNamed ? UnresolvedElections.NO_OWNER : pong.configEpoch());
         }
     }
 
@@ -96,49 +108,46 @@ public final class QuorumConfirmation {
                 || (node.newest == null ? node.answeredPingSentMs > askedFromMs : given.containsKey(node));
     }
 
-    /** Whether a majority of these voters has confirmed in any round, also if some of them have become contested since. */
-    public boolean isStoredByMajority(Collection<Node> voters) {
-        return 2 * voters.stream().filter(voter -> isGivenBy(voter) || witnesses.contains(voter)).count() > voters.size();
+    /** Whether a majority of these owners has confirmed in any round, also if some of them have become contested since. */
+    public boolean isStoredByMajority(List<Node> owners) {
+        dropOldAnswers();
+        return Electorate.ofOwners(owners).isMajority(owner -> isGivenBy(owner) || earlier.contains(owner));
     }
 
-    /** As {@link #step(Collection)}, with all voters. A cluster without slots has none, and needs no answer. */
+    /** As {@link #step(List)}, with the present owners. A cluster without voters needs no answer. */
     public boolean step() {
-        List<Node> voters = voters();
-        return voters.isEmpty() || step(voters);
+        return state.voters.isEmpty() || step(state.owners());
     }
 
-    /** Begins the next round if one is needed. Returns whether a majority of these voters has confirmed. */
-    public boolean step(Collection<Node> voters) {
-        if (!state.data.mayVote() || !isGivenByMajority(voters, _ -> true)) {
+    /** Begins the next round if one is needed. Returns whether a majority has confirmed, if these nodes count as the owners of slots. */
+    public boolean step(List<Node> owners) {
+        dropOldAnswers();
+        if (!state.data.mayVote() || !state.voters.isMajority(owners, this::confirms, this::countsAsOwner)) {
             return false;
         }
-        if (isOneRoundEnough(voters) || isGivenByMajority(voters, witnesses::contains)) {
+        if (isOneRoundEnough(owners)
+                || state.voters.isMajority(owners, this::confirms, node -> countsAsOwner(node) && earlier.contains(node))) {
             return true;
         }
-        voters.stream().filter(this::isGivenBy).forEach(witnesses::add);
+        List<Node> voters = state.voters.all(owners);
+        voters.stream().filter(this::isGivenBy).forEach(earlier::add);
         beginRound();
-        // The first answer of another voter could only begin a further round. The next tick asks all, in case a witness has failed.
-        ask(voters.stream().filter(witnesses::contains).toList());
+        // The first answer of another voter could only begin a further round. The next tick asks all, in case one of these has failed.
+        ask(voters.stream().filter(earlier::contains).toList());
         return false;
     }
 
-    /** Whether the voters beside this node and a replaced one are too few for an election. */
-    private boolean isOneRoundEnough(Collection<Node> voters) {
-        int others = voters.size() - (voters.contains(state.myself) ? 2 : 1);
-        return 2 * others <= voters.size();
+    /** Whether the owners beside this node and a replaced one are too few for an election. */
+    private boolean isOneRoundEnough(List<Node> owners) {
+        return owners.size() - (owners.contains(state.myself) ? 2 : 1) < Electorate.ofOwners(owners).quorum();
     }
 
-    private List<Node> voters() {
-        return state.nodes().stream().filter(Node::isVoter).toList();
+    /** A contested primary gets no confirmation, not even its own. */
+    private boolean confirms(Node voter) {
+        return voter == state.myself ? !UnresolvedElections.bars(voter, voter.configEpoch) : isGivenBy(voter);
     }
 
-    /** The answer of a contested voter does not count. */
-    private boolean isGivenByMajority(Collection<Node> voters, Predicate<Node> counts) {
-        int count = 0;
-        for (Node voter : voters) {
-            boolean contested = UnresolvedElections.bars(voter, given.getOrDefault(voter, voter.configEpoch));
-            count += isGivenBy(voter) && !contested && counts.test(voter) ? 1 : 0;
-        }
-        return 2 * count > voters.size();
+    private boolean countsAsOwner(Node voter) {
+        return UnresolvedElections.countsAsOwner(voter, given.getOrDefault(voter, voter.configEpoch));
     }
 }

@@ -69,7 +69,7 @@ public final class Recall {
 
     /** Whether the sender has just started, and says less of itself than this node knows. */
     public boolean mayHaveForgotten(Node sender, BusHeader header) {
-        if (!recalls(header) || !sender.isVoter()) {
+        if (!recalls(header) || !sender.ownsSlots()) {
             return false;
         }
         return !header.isPrimary()
@@ -149,15 +149,20 @@ public final class Recall {
         }
     }
 
+    /** The list of voters has another version. */
+    public void votersChanged() {
+        answered.clear();
+        reliable.clear();
+    }
+
     private boolean hasEnoughAnswers() {
-        List<Node> voters = others().stream().filter(Node::isVoter).toList();
-        long witnesses = voters.stream()
-                .filter(voter -> reliable.contains(voter) && !UnresolvedElections.bars(voter, voter.configEpoch)).count();
-        if (voters.isEmpty() ? answered.containsAll(others()) : answered.containsAll(voters) || witnesses >= state.quorum()) {
+        List<Node> voters = others().stream().filter(state.voters::includes).toList();
+        boolean majority = state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || answered.contains(node));
+        if (majority && answered.containsAll(voters.isEmpty() ? others() : voters)
+                || state.voters.isMajority(reliable::contains, owner -> !UnresolvedElections.bars(owner, owner.configEpoch))) {
             return true;
         }
-        long missing = voters.stream().filter(voter -> !answered.contains(voter)).count();
-        if (missing > 0 && (forgotten.any() || state.size() - missing < state.quorum())) {
+        if (!majority || forgotten.any() && !answered.containsAll(voters)) {
             majoritySinceMs = -1;
             return false;
         }

@@ -8,7 +8,6 @@ import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * write. Once elected, the primary has claims of a greater epoch than the successor's, and the successor steps down when it
  * hears them.
  *
- * <p>The primary's own vote does not count then, since it may have lost its place: it needs a majority from the other
- * primaries. If there are too few, it waits for its replicas to answer (see {@link UnresolvedElections}).
+ * <p>Unless the primary is a named voter, its own vote does not count then, since it may have lost its place: it needs a majority from the
+ * other voters. If there are too few, it waits for its replicas to answer (see {@link UnresolvedElections}).
  *
  * <p>In the same way a primary gets slots that no node owns, if it has their data (see {@code HandOver}). It also gets a greater
  * epoch for an open claim, if a node of the other side may have won these slots unheard.
@@ -91,7 +90,7 @@ public final class Reelection {
         if (epoch == 0 || vote.currentEpoch() != epoch) {
             return false;
         }
-        voters.put(voter, vote.configEpoch());
+        voters.put(voter, unresolved.epochAsOwner(vote));
         return true;
     }
 
@@ -99,14 +98,14 @@ public final class Reelection {
     void step() {
         Node me = state.myself;
         boolean needed = UnresolvedElections.bars(me, me.configEpoch) || wanted != null && !wonWanted || needsLaterClaim();
-        if (!me.isVoter() || !needed || state.failover.successor != null || !state.data.mayServe()
+        if (!me.ownsSlots() || !needed || state.failover.successor != null || !state.data.mayServe()
                 || state.handOver.epochBound && state.handOver.rival == null && wanted == null) {
             epoch = 0;
             askMs = -1;
         } else if (askMs < 0) {
             // Leave the replica's election time to end. A replica that wins tells all nodes at once.
             askMs = state.nowMs + 2 * Pledges.lengthMs(state) + state.random.nextInt(RETRY_MS / 4);
-        } else if (epoch != 0 && unresolved.countVotes(voters) >= state.quorum() && !mayTakeFromSuccessor()) {
+        } else if (epoch != 0 && unresolved.isMajority(voters, 0) && !mayTakeFromSuccessor()) {
             win();
         } else if (state.nowMs >= askMs) {
             ask();
@@ -131,30 +130,35 @@ public final class Reelection {
     private void ask() {
         askMs = state.nowMs + RETRY_MS + state.random.nextInt(RETRY_MS);
         // a new epoch would end the election of a replica that may still win
-        if (!votes.canBeStored() || !unresolved.canBeWon() || !reachesMajority()) {
+        if (!votes.canBeStored() || !unresolved.canBeWon() || !state.voters.isMajority(node -> !node.isFailing())) {
             return;
         }
         voters.clear();
-        voters.put(state.myself, state.myself.configEpoch);
         state.currentEpoch++;
         long inEpoch = state.currentEpoch;
         epoch = inEpoch;
-        // This primary votes for itself. That vote is on disk before another node is asked.
-        state.lastVoteEpoch = epoch;
+        Runnable ownVote = () -> voters.put(state.myself, state.myself.configEpoch);
+        if (!state.voters.names(state.myself)) {
+            // An owner votes for itself without a condition. That vote is on disk before another node is asked.
+            ownVote.run();
+            state.lastVoteEpoch = epoch;
+        }
         state.changedDurably();
         String reason = wanted != null ? "Slots " + wanted.slots + " have no owner"
                 : needsLaterClaim() ? "A silent node may have won the slots that I claim" : "A replica of mine was voted for";
         state.notice(reason + ": asking for votes myself in epoch " + epoch + ".");
-        List<Node> asked = state.nodes().stream().filter(node -> node.isVoter() && node.newest != null).toList();
-        if (wanted == null) {
-            messages.requestVotes(asked, FailoverOrder.NONE, state.myself.slots(), () -> epoch == inEpoch);
-        } else {
-            messages.requestVotes(asked, state.myself.slots().plus(wanted.slots), wanted.epoch, () -> epoch == inEpoch);
-        }
+        // a voter refuses if another node has got one of the slots in the config epoch of the request, or a later one
+        BusHeader request = wanted == null ? messages.voteRequest(FailoverOrder.NONE, state.myself.slots())
+                : messages.voteRequest(FailoverOrder.NONE, state.myself.slots().plus(wanted.slots)).with(wanted.epoch);
+        votes.request(state.voters.all().stream().filter(node -> node.newest != null).toList(), request, () -> epoch == inEpoch, ownVote);
     }
 
-    private boolean reachesMajority() {
-        return state.nodes().stream().filter(node -> node.isVoter() && !node.isFailing()).count() >= state.quorum();
+    /** The list of voters has another version, so the election begins anew. */
+    void votersChanged() {
+        if (epoch != 0) {
+            epoch = 0;
+            askMs = state.nowMs;
+        }
     }
 
     private void win() {

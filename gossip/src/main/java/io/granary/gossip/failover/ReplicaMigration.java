@@ -82,7 +82,7 @@ public final class ReplicaMigration {
     private @Nullable Node noticeOrphans(Map<Node, Integer> replicas) {
         Node first = null;
         for (Node node : state.nodes()) {
-            if (!node.isVoter() || node.is(NodeFlag.FAIL) || !node.hadReplicas || replicas.containsKey(node)) {
+            if (!node.ownsSlots() || node.is(NodeFlag.FAIL) || !node.hadReplicas || replicas.containsKey(node)) {
                 orphanedMs.remove(node);
                 continue;
             }

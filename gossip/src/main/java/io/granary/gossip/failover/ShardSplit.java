@@ -44,7 +44,7 @@ public final class ShardSplit {
 
     private boolean isSureOfItsSlots() {
         Node me = state.myself;
-        return me.isVoter() && state.downReason.isEmpty() && !UnresolvedElections.bars(me, me.configEpoch)
+        return me.ownsSlots() && state.downReason.isEmpty() && !UnresolvedElections.bars(me, me.configEpoch)
                 && !state.handOver.epochBound && state.handOver.claimed.isEmpty();
     }
 

@@ -74,7 +74,7 @@ final class ShardTurns {
     }
 
     private boolean awaitsElection(Node primary) {
-        return primary.is(NodeFlag.FAIL) && primary.isVoter() && state.nowMs - primary.failedMs < state.settings.electionMs();
+        return primary.is(NodeFlag.FAIL) && primary.ownsSlots() && state.nowMs - primary.failedMs < state.settings.electionMs();
     }
 
     private static boolean mayStand(Node replica) {

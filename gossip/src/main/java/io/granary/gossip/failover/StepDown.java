@@ -85,7 +85,7 @@ public final class StepDown {
         state.data.start(doubted);
         if (doubted) {
             begin();
-        } else if (state.myself.isVoter() && !hasAnswers()) {
+        } else if (state.myself.ownsSlots() && !hasAnswers()) {
             state.data.presume();
         }
     }
@@ -103,7 +103,7 @@ public final class StepDown {
         for (Node node : state.nodes()) {
             // a crash may lose the last changes of the nodes file; what an older folder lacks, the majority names
             boolean related = !whole && !node.isFailing() || node.shard().equals(state.myself.shard());
-            if (node != state.myself && !node.isVoter() && related && !node.is(NodeFlag.HANDSHAKE)) {
+            if (node != state.myself && !node.ownsSlots() && related && !node.witness && !node.is(NodeFlag.HANDSHAKE)) {
                 unheard.add(node);
             }
             Link link = node.openLink();
@@ -155,7 +155,7 @@ public final class StepDown {
 
     /** To be called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
     void step() {
-        if (state.data.isPresumed() && (!state.myself.isVoter() || hasAnswers())) {
+        if (state.data.isPresumed() && (!state.myself.ownsSlots() || hasAnswers())) {
             state.data.accept(isAlone());
         } else if (state.data.isBehind() && state.myself.isReplica()) {
             state.data.steppedDown();
@@ -169,7 +169,7 @@ public final class StepDown {
 
     /** A primary without slots has acknowledged writes, too, if a slot moves key by key. */
     private boolean leadsData() {
-        return state.myself.isVoter() || state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys();
+        return state.myself.ownsSlots() || state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys();
     }
 
     private boolean canReplace(Node replica) {
@@ -203,7 +203,7 @@ public final class StepDown {
 
     /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */
     private boolean hasAnswers() {
-        return 1 + answered.stream().filter(Node::isVoter).count() >= state.quorum()
+        return (state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || answered.contains(node)))
                 && (!answered.isEmpty() || state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing()));
     }
 

@@ -22,6 +22,8 @@ import java.util.WeakHashMap;
  * contested in E. The votes and pledges of a contested node do not count, and no pledge is given to it, unless its config
  * epoch is greater than E. So the candidate that has won in E counts, because it has won every election before E. The old
  * primary does not, until it has been elected anew in a greater epoch ({@link Reelection}). That cancels the result of E.
+ * <p>A NAMED VOTER has no successor that could vote a second time. So its votes and pledges count while it is contested.
+ *
  *
  * <p>WHAT IS TOLD. Every heartbeat to a Granary node says which nodes are contested. So does a message before every vote,
  * on the same connection. So a node that receives a vote knows what the voter knew, and a candidate that wins knows what
@@ -40,6 +42,8 @@ public final class UnresolvedElections {
 
     /** A node whose answer may settle a contest is asked again after this time at the earliest. */
     private static final long ASK_MS = 90;
+    /** In place of the config epoch of a voter that has answered only because it is named. */
+    static final long NO_OWNER = -1;
 
     /** What this node knows about the elections in the shard of a node. */
     private static final class Elections {
@@ -85,6 +89,15 @@ public final class UnresolvedElections {
         return node.contestedEpoch > 0 && configEpoch <= node.contestedEpoch;
     }
 
+    /** The config epoch in which a vote or pledge counts among the owners. A named voter may become an owner after its answer. */
+    long epochAsOwner(BusHeader answer) {
+        return state.voters.list().isNamed() && (!answer.isPrimary() || answer.slots().isEmpty()) ? NO_OWNER : answer.configEpoch();
+    }
+
+    static boolean countsAsOwner(Node node, long epochAsOwner) {
+        return epochAsOwner != NO_OWNER && !bars(node, epochAsOwner);
+    }
+
     /** This node has voted for a candidate, or has won itself. */
     void decided(Node winner, long epoch) {
         String shard = winner.shard();
@@ -110,10 +123,10 @@ public final class UnresolvedElections {
             known.notedMs = state.nowMs;
             state.contest(node, epoch);
             state.currentEpoch = Math.max(state.currentEpoch, epoch);
-            if (state.myself.isVoter() || node.shard().equals(state.myself.shard())) {
+            if (state.myself.ownsSlots() || state.voters.names(state.myself) || node.shard().equals(state.myself.shard())) {
                 state.changedDurably();
             } else {
-                // A replica gives no votes, and stores all before it leads. Its disk should be free when its turn to ask comes.
+                // This node gives no votes, and stores all before it leads. Its disk should be free when its turn to ask comes.
                 state.learned(true);
             }
         }
@@ -148,12 +161,7 @@ public final class UnresolvedElections {
      * candidate's shard stays contested, so that other shards cannot win their elections.
      */
     boolean canBeWon() {
-        int count = 0;
-        for (Node node : state.nodes()) {
-            boolean there = !node.is(NodeFlag.FAIL) || node.link != null && node.link.up;
-            count += node.isVoter() && there && !bars(node, node.configEpoch) ? 1 : 0;
-        }
-        return count >= state.quorum();
+        return state.voters.isMajority(node -> !node.is(NodeFlag.FAIL) || node.openLink() != null, node -> !bars(node, node.configEpoch));
     }
 
     /** To be called after every input, before votes are counted. */
@@ -177,7 +185,7 @@ public final class UnresolvedElections {
 
     /** A source without slots must still find out whether a successor has moved its keys. */
     private boolean mayHaveSuccessor(Node node) {
-        return node.isVoter() || node == state.myself && state.isSource();
+        return node.ownsSlots() || node == state.myself && state.isSource();
     }
 
     /**
@@ -206,7 +214,7 @@ public final class UnresolvedElections {
     /** Whether this primary, or another one with slots in the same shard, may have a successor of which this node has not heard. */
     public boolean isOpenOver(Node primary) {
         return state.contested().stream().anyMatch(node ->
-                (node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard()))
+                (node == primary && node.isPrimary() || node.ownsSlots() && node.shard().equals(primary.shard()))
                         // a replaced primary stays contested for as long as it is down, but the result is known earlier
                         && state.successorOf(node, node.contestedEpoch) == null);
     }
@@ -226,41 +234,25 @@ public final class UnresolvedElections {
         }
     }
 
-    /**
-     * Counts the valid votes. The map contains the config epoch that each voter had when it voted. A vote is invalid if the
-     * voter no longer has slots, or if one of the voters has told that it is contested or replaced. A replaced primary may still
-     * seem to own the slots of its last hand-over.
+    /** Whether the valid votes are a majority. The vote of an owner is invalid if it no longer has slots, or if one of the voters has told
+     * that it is contested or replaced. A replaced primary may still seem to own the slots of its last hand-over.
+     *
+     * @param votes the {@link #epochAsOwner} of each vote
+     * @param agreedEpoch the epoch in which this node's own primary may have agreed that this node takes over, so that its vote counts
      */
-    int countVotes(Map<Node, Long> voters) {
-        return countVotes(voters, 0);
+    boolean isMajority(Map<Node, Long> votes, long agreedEpoch) {
+        // the search for successors is too slow for each input of a large cluster
+        return votes.size() >= state.voters.quorum() && state.voters.isMajority(votes::containsKey, owner -> !departed.mayBackALease()
+                && (countsAsOwner(owner, votes.getOrDefault(owner, NO_OWNER)) || agrees(owner, state.myself, agreedEpoch))
+                && (owner.newest == null || state.successorOf(owner, owner.configEpoch + 1) == null));
     }
 
     /**
-     * As {@link #countVotes(Map)}, but this node's own primary may have agreed in {@code epoch} that this node takes over. Then
-     * its vote counts, too.
-     */
-    int countVotes(Map<Node, Long> voters, long epoch) {
-        if (departed.mayBackALease()) {
-            return 0;
-        }
-        int count = 0;
-        for (Map.Entry<Node, Long> vote : voters.entrySet()) {
-            Node voter = vote.getKey();
-            boolean barred = bars(voter, vote.getValue()) && !agrees(voter, state.myself, epoch);
-            // the search is too slow for each input of a large cluster, and matters only for a majority
-            boolean replaced = voters.size() >= state.quorum() && voter.newest != null
-                    && state.successorOf(voter, voter.configEpoch + 1) != null;
-            count += voter.isVoter() && !barred && !replaced ? 1 : 0;
-        }
-        return count;
-    }
-
-    /**
-     * Whether this node may give pledges and votes: it is not contested itself, and one heartbeat can name all contested
+     * Whether this node may give pledges and votes: it is named or not contested, and one heartbeat can name all contested
      * nodes.
      */
     public boolean mayGiveWord() {
-        return !bars(state.myself, state.myself.configEpoch) && tellable();
+        return (state.voters.names(state.myself) || !bars(state.myself, state.myself.configEpoch)) && tellable();
     }
 
     /**
@@ -280,7 +272,7 @@ public final class UnresolvedElections {
      * winner, so no other node can have replaced the voter yet, and its vote counts. Without this rule, no shard could hand
      * over in a cluster of two shards, where both must vote.
      */
-    private boolean agrees(Node voter, Node candidate, long epoch) {
+    boolean agrees(Node voter, Node candidate, long epoch) {
         return voter.contestedEpoch == epoch
                 && of(voter).sinceEpoch == epoch
                 && epoch > 0

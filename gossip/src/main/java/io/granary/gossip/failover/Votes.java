@@ -5,6 +5,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.VoterList;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.KnownOwners;
 import io.granary.gossip.state.Link;
@@ -13,6 +14,7 @@ import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,13 +35,21 @@ import org.jspecify.annotations.Nullable;
  * when every election with that vote is over. So it waits as long as an election can last, and until it has heard from a
  * majority of the primaries. If an election was won with the forgotten vote, at least one of these primaries knows its epoch.
  * This node then treats the greatest epoch that it has heard of as one in which it has voted.
+ *
+ * <p>A candidate that is a named voter gets its own vote by the same rules, and asks the others only then. So it keeps its pledges, and its
+ * disk knows of each election that it may have won.
  */
 public final class Votes {
 
     private static final long RIVAL_PAUSE_MS = 500;
 
-    /** A request for a vote that this node decides when no pledge forbids the vote any more. */
-    private record Waiting(Node candidate, BusHeader request, Link link) {}
+    /**
+     * A request for the vote of this node.
+     *
+     * @param open whether the candidate may still count the vote
+     * @param vote gives the vote to the candidate
+     */
+    private record Request(Node candidate, BusHeader header, BooleanSupplier open, Runnable vote) {}
 
     /**
      * The last vote of this process for a replica of some primary.
@@ -55,7 +66,7 @@ public final class Votes {
     private final RemoteGrants grants;
 
     /** The waiting request for each primary that is to be replaced. */
-    private final Map<Node, Waiting> waiting = new LinkedHashMap<>();
+    private final Map<Node, Request> waiting = new LinkedHashMap<>();
 
     private final Map<Node, LastVote> lastVotes = new WeakHashMap<>();
 
@@ -89,15 +100,15 @@ public final class Votes {
         forgetfulSinceMs = state.nowMs;
     }
 
-    /** A primary with slots has answered and told its epoch. */
+    /** A node has answered and told its epoch. */
     public void heardFrom(Node node) {
-        if (forgetfulSinceMs >= 0 && node.isVoter()) {
+        if (forgetfulSinceMs >= 0 && state.voters.includes(node)) {
             heard.add(node.id);
         }
     }
 
     void tick() {
-        if (forgetfulSinceMs >= 0 && state.nowMs - forgetfulSinceMs > 2 * state.settings.electionMs() && heard.size() >= state.quorum()) {
+        if (forgetfulSinceMs >= 0 && state.nowMs - forgetfulSinceMs > 2 * state.settings.electionMs() && hasHeardEnough()) {
             forgetfulSinceMs = -1;
             heard.clear();
             state.lastVoteEpoch = state.currentEpoch;
@@ -105,41 +116,77 @@ public final class Votes {
         }
     }
 
+    /** One or two named voters have no majority without this node. */
+    private boolean hasHeardEnough() {
+        return state.voters.isMajority(node -> heard.contains(node.id)) || state.voters.list().isNamed()
+                && state.voters.all().stream().allMatch(node -> node == state.myself || heard.contains(node.id));
+    }
+
     /** Whether this node remembers all of its votes and can store a new one. */
-    boolean canBeStored() {
+    public boolean canBeStored() {
         return forgetfulSinceMs < 0 && state.out.failure() == null;
     }
 
-    /** Grants the vote at once, or later if a pledge forbids it now. If this node refuses the vote, it logs the reason. */
-    public void requested(Node candidate, BusHeader request, Link link) {
-        if (!state.myself.isVoter()) {
-            return;
-        }
-        String refusal = refusal(candidate, request);
-        if (refusal != null && hasVote(candidate, request)) {
-            vote(candidate, request, link);
-        } else if (refusal != null) {
-            state.warning("Failover auth denied to " + candidate + ": " + refusal);
-        } else if (pledges.forbid(candidate, request)) {
-            await(new Waiting(candidate, request, link));
+    /**
+     * This node asks others for their votes.
+     *
+     * @param standing whether this election still runs
+     * @param ownVote called if this node has voted for itself
+     */
+    void request(Collection<Node> nodes, BusHeader request, BooleanSupplier standing, Runnable ownVote) {
+        if (state.voters.names(state.myself)) {
+            decide(new Request(state.myself, request, standing, () -> {
+                ownVote.run();
+                messages.requestVotes(nodes, request, standing);
+            }));
         } else {
-            grant(candidate, request, link);
+            messages.requestVotes(nodes, request, standing);
         }
     }
 
-    private void grant(Node candidate, BusHeader request, Link link) {
+    /** Another node asks for a vote. */
+    public void requested(Node candidate, BusHeader request, Link link) {
+        if (!knowsTheVoters(candidate, link)) {
+            messages.pong(link);
+        } else if (state.voters.includes(state.myself)) {
+            decide(new Request(candidate, request, () -> knowsTheVoters(candidate, link), () -> vote(candidate, request, link)));
+        } else {
+            lease.agreeTo(candidate, request);
+        }
+    }
+
+    /** A vote has no room for the version of the list. So a candidate gets none that it would count in an earlier version. */
+    private boolean knowsTheVoters(Node candidate, Link link) {
+        VoterList list = state.voters.list();
+        return link.votersVersion >= list.version() || !candidate.countsNamedVoters && !list.isNamed();
+    }
+
+    /** Grants the vote at once, or later if a pledge forbids it now. If this node refuses the vote, it logs the reason. */
+    private void decide(Request request) {
+        String refusal = refusal(request.candidate, request.header);
+        if (refusal != null && hasVote(request.candidate, request.header)) {
+            request.vote.run();
+        } else if (refusal != null) {
+            state.warning("Failover auth denied to " + request.candidate + ": " + refusal);
+        } else if (pledges.forbid(request.candidate, request.header)) {
+            await(request);
+        } else {
+            grant(request);
+        }
+    }
+
+    private void grant(Request request) {
+        Node candidate = request.candidate;
         state.lastVoteEpoch = state.currentEpoch;
         votedFor = candidate;
         votedInEpoch = state.currentEpoch;
         if (candidate.primary != null) {
             noteVote(candidate.primary, candidate);
         }
+        lease.agreeTo(candidate, request.header);
         unresolved.decided(candidate, state.currentEpoch);
-        if (request.spares(state.myself.id)) {
-            lease.votedForSuccessor(state.currentEpoch);
-        }
         state.changedDurably();
-        vote(candidate, request, link);
+        request.vote.run();
         state.notice("Failover auth granted to " + candidate + " for epoch " + state.currentEpoch);
     }
 
@@ -156,7 +203,7 @@ public final class Votes {
             return;
         }
         List<SlotGrant> told = grants.toldTo(candidate);
-        if (request.has(BusHeader.COMPARES_OWNERS) || state.size() <= KnownOwners.ALL_TOLD_MOST) {
+        if (request.has(BusHeader.COMPARES_OWNERS) || state.ownerCount() <= KnownOwners.ALL_TOLD_MOST) {
             messages.tellOwners(to, Objects.requireNonNullElse(link.claimsOfCandidate, PingExtension.KnownClaims.NONE));
         } else {
             // an earlier release does not say which owners it knows
@@ -186,10 +233,10 @@ public final class Votes {
         return own != null ? own : link;
     }
 
-    private void await(Waiting request) {
+    private void await(Request request) {
         Node replaced = request.candidate.primary == null ? request.candidate : request.candidate.primary;
-        Waiting earlier = waiting.get(replaced);
-        if (earlier == null || earlier.request.currentEpoch() < request.request.currentEpoch()) {
+        Request earlier = waiting.get(replaced);
+        if (earlier == null || earlier.header.currentEpoch() < request.header.currentEpoch()) {
             waiting.put(replaced, request);
             markWaiting();
         }
@@ -201,9 +248,9 @@ public final class Votes {
      */
     private void markWaiting() {
         Set<Node> marked = new HashSet<>();
-        for (Waiting each : waiting.values()) {
+        for (Request each : waiting.values()) {
             for (Node node : state.nodes()) {
-                boolean replaced = node == each.candidate.primary || node.slots().intersects(each.request.slots());
+                boolean replaced = node == each.candidate.primary || node.slots().intersects(each.header.slots());
                 if (replaced && node != each.candidate) {
                     marked.add(node);
                 }
@@ -220,20 +267,24 @@ public final class Votes {
         if (waiting.isEmpty()) {
             return;
         }
-        List<Waiting> due = new ArrayList<>();
-        for (Waiting each : waiting.values()) {
-            if (refusal(each.candidate, each.request) != null || !pledges.forbid(each.candidate, each.request)) {
+        List<Request> due = new ArrayList<>();
+        for (Request each : waiting.values()) {
+            if (!isOpen(each) || refusal(each.candidate, each.header) != null || !pledges.forbid(each.candidate, each.header)) {
                 due.add(each);
             }
         }
         waiting.values().removeAll(due);
         markWaiting();
-        due.sort(Comparator.comparingLong(each -> each.request.currentEpoch()));
-        for (Waiting each : due) {
-            if (state.node(each.candidate.id) == each.candidate) {
-                requested(each.candidate, each.request, each.link);
+        due.sort(Comparator.comparingLong(each -> each.header.currentEpoch()));
+        for (Request each : due) {
+            if (isOpen(each)) {
+                decide(each);
             }
         }
+    }
+
+    private boolean isOpen(Request request) {
+        return state.voters.includes(state.myself) && state.node(request.candidate.id) == request.candidate && request.open.getAsBoolean();
     }
 
     /** Why the candidate does not get the vote, null when it does. */
@@ -264,7 +315,7 @@ public final class Votes {
             if (state.successorOf(candidate, candidate.configEpoch + 1) != null) {
                 return "it has a successor";
             }
-            boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.isVoter();
+            boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.ownsSlots();
             return asksAnew && pledges.ownsWhatItClaims(candidate, request) ? null : "it is a master node";
         }
         return candidate.primary == null
@@ -283,7 +334,7 @@ public final class Votes {
         }
         // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs
         // Redis or release 0.2, if it has not heard the successor, or if its primary got the remaining slots without a hand-over.
-        if (!primary.isVoter() && !ordered && state.successorOf(primary, primary.configEpoch + 1) != null) {
+        if (!primary.ownsSlots() && !ordered && state.successorOf(primary, primary.configEpoch + 1) != null) {
             return "its master has a successor";
         }
         LastVote last = lastVotes.get(primary);
@@ -324,14 +375,14 @@ public final class Votes {
      * to win. Without it, replicas could take each other's votes for ever. Redis waits for two node timeouts, and a Redis
      * candidate has to wait that long here, too. A Granary candidate knows within a moment whether it has won, so its rivals
      * wait only for {@link #RIVAL_PAUSE_MS}. The candidate that got the last vote may get the next one at once, but this does
-     * not prolong the wait of the others.
+     * not prolong the wait of the others. A vote for this node itself causes no pause: two named voters would refuse each other in turn.
      */
     private long pauseMs(LastVote last, Node candidate, BusHeader request) {
         long longestMs = 2 * state.settings.nodeTimeoutMs();
         if (request.stamp() == null) {
             return longestMs;
         }
-        return last.candidate.equals(candidate.id) ? 0 : Math.min(longestMs, RIVAL_PAUSE_MS);
+        return last.candidate.equals(candidate.id) || last.candidate.equals(state.myself.id) ? 0 : Math.min(longestMs, RIVAL_PAUSE_MS);
     }
 
     /**

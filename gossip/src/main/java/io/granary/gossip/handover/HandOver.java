@@ -215,9 +215,14 @@ public final class HandOver {
                 && sender.configEpoch == ping.configEpoch()
                 && sender.slots().minus(state.abandoned()).equals(ping.slots())
                 && state.out.failure() == null;
-        return same && (sender == state.myself.primary
+        return same && (confirmsAsReplica(sender)
                 || !ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord()
                         && state.data.mayVote());
+    }
+
+    /** Whether the answer only tells the sender that its replica knows a claim. That of a named voter counts for a majority, too. */
+    public boolean confirmsAsReplica(Node sender) {
+        return sender == state.myself.primary && !state.voters.names(state.myself);
     }
 
     public void saveFailed() {
@@ -276,6 +281,10 @@ public final class HandOver {
     }
 
     private void clear() {
+        if (state.voters.names(state.myself)) {
+            // this node has counted itself for its grants, and still votes
+            grants.told().forEach(known::note);
+        }
         grants.clear();
         imports.clear();
         higher.forget();

@@ -142,7 +142,7 @@ final class OpenClaim {
             messages.broadcastClaims();
             ask(asked);
         }
-        if (removesVoter() && !passesOn && (isStoredByMajority(voters()) || isStoredByMajority(activeVoters()))) {
+        if (removesVoter() && !passesOn && (isStoredByMajority(formerOwners()) || isStoredByMajority(activeOwners()))) {
             passesOn = true;
             tell(Stage.TELLING_ALL, false);
         }
@@ -168,7 +168,7 @@ final class OpenClaim {
     private void ask(QuorumConfirmation question) {
         question.ask(replicas());
         if (stage == Stage.TELLING_ALL) {
-            question.ask(voters());
+            question.ask(state.voters.all(formerOwners()));
         }
     }
 
@@ -176,13 +176,13 @@ final class OpenClaim {
         return state.nodes().stream().filter(node -> node.primary == state.myself && !node.isFailing()).toList();
     }
 
-    /** The primaries that had a vote before this claim: a majority of them can elect a replica of the other side. */
-    private List<Node> voters() {
+    /** The primaries that had slots before this claim. If they vote, a majority of them can elect a replica of the other side. */
+    private List<Node> formerOwners() {
         List<Node> voters = new ArrayList<>();
         for (Node node : state.nodes()) {
             boolean gotFirst = node == state.myself && node.slotCount() == slots.size();
             boolean gaveLast = node == rival && node.isPrimary() && !back;
-            if (gotFirst ? back : node.isVoter() || gaveLast) {
+            if (gotFirst ? back : node.ownsSlots() || gaveLast) {
                 voters.add(node);
             }
         }
@@ -194,24 +194,26 @@ final class OpenClaim {
      * them.
      */
     boolean changesVotersUnheard() {
-        return changesVoters() && voters().size() >= (removesVoter() ? 2 : 3) && (mustPassOn() || !isStoredByMajority(activeVoters()));
+        return changesVoters() && formerOwners().size() >= (removesVoter() ? 2 : 3)
+                && (mustPassOn() || !isStoredByMajority(activeOwners()));
     }
 
     boolean changesVoters() {
-        return stage != Stage.ENDING && (removesVoter() || !back && state.myself.slotCount() == slots.size());
+        return stage != Stage.ENDING && state.voters.list().countsOwners()
+                && (removesVoter() || !back && state.myself.slotCount() == slots.size());
     }
 
     private boolean removesVoter() {
-        return !back && rival.isPrimary() && !rival.isVoter();
+        return state.voters.list().countsOwners() && !back && rival.isPrimary() && !rival.ownsSlots();
     }
 
     private boolean mustPassOn() {
-        return removesVoter() && !(passesOn && isStoredByMajority(state.nodes().stream().filter(Node::isVoter).toList()));
+        return removesVoter() && !(passesOn && isStoredByMajority(state.owners()));
     }
 
     /** Other nodes that abstain cannot speak for the former voters. */
-    private List<Node> activeVoters() {
-        return voters().stream().filter(voter -> !voter.abstains).toList();
+    private List<Node> activeOwners() {
+        return formerOwners().stream().filter(voter -> !voter.abstains).toList();
     }
 
     private boolean isStoredByMajority(List<Node> voters) {
@@ -227,7 +229,7 @@ final class OpenClaim {
                 && state.data.mayChangeClaim()
                 && !unresolved.isOpenOver(rival)
                 && !unresolved.mayHideWinner(rival, me.configEpoch)
-                && question.step(voters());
+                && question.step(formerOwners());
     }
 
     /** Ends the claim with any outcome. */

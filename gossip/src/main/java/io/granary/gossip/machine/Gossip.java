@@ -131,7 +131,7 @@ public final class Gossip {
         this.recall = new Recall(state, messages, known, role, safety.stepDown(), unconfirmed::arrived);
         this.split = new ShardSplit(state, messages);
         this.epochOrders = new EpochOrders(state, epochs, higher);
-        this.election = new Election(state, messages, manual, role, safety.unresolved());
+        this.election = new Election(state, messages, manual, role, safety);
         this.migration = new ReplicaMigration(state, role);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         this.absence = new AbsentSource(state);
@@ -167,8 +167,8 @@ public final class Gossip {
         Node me = state.myself;
         return new Hindrances(
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
-                health.confirming() || me.isVoter() && state.data.recalls(),
-                me.isVoter() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
+                health.confirming() || me.ownsSlots() && state.data.recalls(),
+                me.ownsSlots() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected());
     }
 
@@ -341,9 +341,9 @@ public final class Gossip {
         if (loaded != null && loaded.previousGeneration()) {
             state.warning("The previous generation of the nodes file may lack a vote: none are given for a while");
             safety.votes().mayHaveForgotten();
-            mayHaveLostEpoch = state.myself.isVoter() && !state.data.recalls();
+            mayHaveLostEpoch = state.myself.ownsSlots() && !state.data.recalls();
         }
-        if (state.myself.isVoter()) {
+        if (state.myself.ownsSlots()) {
             health.doubt();
         }
         configure(state.settings);
@@ -365,7 +365,7 @@ public final class Gossip {
         if (absent) {
             failures.wasAbsent(absenceMs);
         }
-        if (absenceMs > state.settings.nodeTimeoutMs() && state.myself.isVoter()) {
+        if (absenceMs > state.settings.nodeTimeoutMs() && state.myself.ownsSlots()) {
             state.warning("This process stood still for longer than the node timeout: its slots may have another owner now");
             health.doubt();
         }

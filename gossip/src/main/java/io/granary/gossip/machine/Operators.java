@@ -251,7 +251,7 @@ final class Operators {
         if (node == state.myself.primary) {
             return error("Can't forget my master!");
         }
-        if (state.settings.replicas().writeQuorum() && (node.isVoter() || state.data.isBehind())) {
+        if (state.settings.replicas().writeQuorum() && (node.ownsSlots() || state.data.isBehind())) {
             state.warning("CLUSTER FORGET gives up the acknowledged writes that only node " + node + " has");
         }
         blacklist.add(node.id);

@@ -293,7 +293,7 @@ final class Reception {
 
     private void answer(Link link, Node sender, BusMessage.Heartbeat ping, boolean sure) {
         boolean informed = comparison.informAsker(link, sender, ping);
-        if (sure && (informed || sender == state.myself.primary) && handOver.agrees(sender, ping.header())) {
+        if (sure && (informed || handOver.confirmsAsReplica(sender)) && handOver.agrees(sender, ping.header())) {
             messages.confirmation(link, ping);
             return;
         }
@@ -356,7 +356,7 @@ final class Reception {
         }
         if (sender.isPrimary()) {
             claims.claimed(sender, header.configEpoch(), header.slots(), predecessor);
-        } else if (header.slots().isEmpty() && header.stamp() != null && claimant.isFailing() && claimant.isVoter()) {
+        } else if (header.slots().isEmpty() && header.stamp() != null && claimant.isFailing() && claimant.ownsSlots()) {
             // The replica has missed the first slots of its primary, and would never stand for election.
             messages.update(link, claimant);
         }
@@ -365,7 +365,7 @@ final class Reception {
 
     /** Whether a replica of Granary names an earlier config epoch of its primary than this node knows. */
     private boolean hasMissedEpoch(Node primary, BusHeader header) {
-        return header.stamp() != null && primary != state.myself && primary.isVoter() && header.configEpoch() < primary.configEpoch;
+        return header.stamp() != null && primary != state.myself && primary.ownsSlots() && header.configEpoch() < primary.configEpoch;
     }
 
     private void gossip(Node sender, GossipEntry entry) {

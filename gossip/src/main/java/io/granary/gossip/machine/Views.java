@@ -44,10 +44,14 @@ final class Views {
 
     ClusterView view() {
         NodeView[] row = new NodeView[state.nodes().size()];
+        List<NodeId> witnesses = new ArrayList<>();
         for (int i = 0; i < row.length; i++) {
             Node node = state.nodes().get(i);
             row[i] = view(node);
             shown.put(node, row[i]);
+            if (node.witness) {
+                witnesses.add(node.id);
+            }
         }
         Map<Integer, NodeView> migrating = new HashMap<>();
         state.open.migrating.forEach((slot, target) -> migrating.put(slot, view(target)));
@@ -62,10 +66,12 @@ final class Views {
                 importing,
                 state.downReason,
                 state.currentEpoch,
-                state.size(),
+                state.ownerCount(),
                 linkViews(),
                 messages.counts(),
-                handOver.view());
+                handOver.view(),
+                state.voters.list(),
+                witnesses);
     }
 
     private short[] places() {

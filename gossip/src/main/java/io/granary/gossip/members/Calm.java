@@ -65,7 +65,7 @@ public final class Calm {
 
     /** A rest right after a ping would delay the {@link RollCall} of a large cluster, and so its failovers. */
     private boolean mayCallTheRoll() {
-        return state.size() > Pinging.SMALL && state.myself.isVoter();
+        return state.ownerCount() > Pinging.SMALL && state.voters.includesAsOwner(state.myself);
     }
 
     /** How long no tick is needed; 0 if the cluster is not calm. */

@@ -1,17 +1,18 @@
 package io.granary.gossip.members;
 
+import io.granary.gossip.Electorate;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 
 /**
  * Whether the cluster serves commands here: every slot has an owner that has not failed (if full coverage is required),
- * and a majority of the primaries is reachable.
+ * and a majority of the voters is reachable.
  *
  * <p>A primary whose claims may be out of date must not serve, even if everything looks healthy. It may have been replaced
  * while it was down, cut off or paused. It would then accept writes that are lost a moment later. Redis lets such a primary
  * wait for a fixed time (2 s after a start, 0.5 to 5 s after a partition), which may be too short for the news to arrive. Here
- * it waits for two events. First, a majority of the primaries has answered a ping that was sent after the doubt arose, so they
+ * it waits for two events. First, a majority of the voters has answered a ping that was sent after the doubt arose, so they
  * have seen the claims. Then the time passes that they may need to object, since Redis sends objections on another connection
  * than answers. A new cluster has nothing to doubt and does not wait at all.
  */
@@ -41,25 +42,13 @@ public final class ClusterHealth {
 
     /** To be called whenever something has changed, and with every tick. */
     public void update() {
-        int size = 0;
-        int reachable = 0;
-        int confirmed = 0;
-        for (Node node : state.nodes()) {
-            if (node.isVoter()) {
-                size++;
-                reachable += node.isFailing() ? 0 : 1;
-                confirmed += node == state.myself || node.answeredPingSentMs >= doubtSinceMs ? 1 : 0;
-            }
-        }
-        int quorum = size / 2 + 1;
-        boolean minority = reachable < quorum;
-        if (minority && state.myself.isVoter()) {
+        String minority = minority();
+        if (!minority.isEmpty() && state.myself.ownsSlots()) {
             doubt();
         } else if (confirming()) {
-            confirm(size, confirmed >= quorum);
+            confirm();
         }
-        String reason = size == 0 ? "no slot has an owner"
-                : minority ? "only " + reachable + " of " + size + " masters can be reached" : ownDoubt();
+        String reason = state.ownerCount() == 0 ? "no slot has an owner" : minority.isEmpty() ? ownDoubt() : minority;
         if (reason.isEmpty() && state.settings.requireFullCoverage()) {
             reason = uncovered();
         }
@@ -77,20 +66,33 @@ public final class ClusterHealth {
         }
     }
 
+    /** How few voters can be reached; empty if they are a majority. */
+    private String minority() {
+        for (Electorate<Node> each : state.voters.electorates()) {
+            int reachable = each.count(node -> !node.isFailing());
+            if (reachable < each.quorum()) {
+                return "only " + reachable + " of " + each.seats() + (each.owners() ? " masters" : " voters") + " can be reached";
+            }
+        }
+        return "";
+    }
+
     /** Why this node must not serve its slots yet, or empty. */
     private String ownDoubt() {
         if (state.data.isBehind()) {
             return "this master has started again, and a replica may have more data";
         }
-        return confirming() ? "a majority of the masters has not confirmed the slots of this one yet" : "";
+        String voters = state.voters.list().isNamed() ? "voters" : "masters";
+        return confirming() ? "a majority of the " + voters + " has not confirmed the slots of this one yet" : "";
     }
 
-    private void confirm(int size, boolean answered) {
-        if (!state.myself.isVoter()) {
+    private void confirm() {
+        if (!state.myself.ownsSlots()) {
             doubtSinceMs = -1;
-        } else if (answered) {
+        } else if (state.voters.isMajority(node -> node == state.myself || node.answeredPingSentMs >= doubtSinceMs)) {
             answeredSinceMs = answeredSinceMs < 0 ? state.nowMs : answeredSinceMs;
-            if (size == 1 || state.nowMs - answeredSinceMs >= OBJECTIONS_MS) {
+            // named voters run Granary, which objects before it answers
+            if (state.ownerCount() == 1 || state.voters.list().isNamed() || state.nowMs - answeredSinceMs >= OBJECTIONS_MS) {
                 doubtSinceMs = -1;
             }
         }

@@ -22,7 +22,7 @@ import java.util.Set;
  * Which nodes have failed. One node alone only suspects another (PFAIL): a node timeout has passed since it sent a ping,
  * and no byte came from the node meanwhile, on any link. If a connection broke and the node's host says that no process
  * listens on the port any more, the suspicion begins as soon as this node's pledge to it has ended. Suspicions travel in
- * gossip, and at once to the nodes that can act on them. When a majority of the primaries with slots, this one counted,
+ * gossip, and at once to the nodes that can act on them. When a majority of the voters
  * suspects the same node within two timeouts, it has failed (FAIL). The node that notices it first tells all others.
  *
  * <p>The agreement is weak, because the majority is collected over some time. That is enough: a FAIL only permits an
@@ -44,7 +44,7 @@ public final class FailureDetector {
     /** How far the clock of another node may be ahead of ours. */
     private static final long CLOCK_TOLERANCE_MS = 500;
 
-    /** The number of primaries that are told about a new suspicion at once. */
+    /** The number of voters that are told about a new suspicion at once. */
     private static final int LISTENERS = 8;
 
     /** An arbitrary odd number that scatters hash codes. */
@@ -95,6 +95,11 @@ public final class FailureDetector {
         }
     }
 
+    /** The list of voters has another version, in which a suspicion may find a majority. */
+    public void votersChanged() {
+        state.nodes().stream().filter(node -> node.is(NodeFlag.PFAIL)).forEach(this::suspect);
+    }
+
     private void suspect(Node node) {
         node.flags.add(NodeFlag.PFAIL);
         state.out.log(Output.Level.DEBUG, "*** NODE " + node + " possibly failing");
@@ -106,10 +111,11 @@ public final class FailureDetector {
     /**
      * A node that was connected before no longer listens at its address: its host has refused the connection, or another node
      * has answered. A primary that no replica can replace keeps the whole node timeout to come back: one without a replica, and one of two
-     * primaries, because the other one is no majority. The other one would only stop to serve its own slots earlier.
+     * voters, because the other one is no majority. The other one would only stop to serve its own slots earlier.
      */
     public void refused(Node node) {
-        if (node.isFailing() || state.nowMs < deafUntilMs || node.isVoter() && (state.size() <= 2 || !hasReplica(node))) {
+        if (node.isFailing() || state.nowMs < deafUntilMs || node.ownsSlots() && !hasReplica(node)
+                || state.voters.includes(node) && !state.voters.isMajority(other -> other != node)) {
             return;
         }
         refusing.putIfAbsent(node, state.nowMs);
@@ -122,7 +128,7 @@ public final class FailureDetector {
      */
     public void heard(Node node) {
         if (node.behind) {
-            if (node.isVoter() && hasReplicaWithMore(node)) {
+            if (node.ownsSlots() && hasReplicaWithMore(node)) {
                 if (node.isFailing()) {
                     failIfAgreed(node);
                 } else {
@@ -167,13 +173,13 @@ public final class FailureDetector {
     }
 
     /**
-     * Tells new suspicions to the nodes that can act on them: the replicas of the suspect, and some primaries. All senders
-     * choose the same primaries, so that one of them soon has the reports of a majority. If all nodes told all others, a large
+     * Tells new suspicions to the nodes that can act on them: the replicas of the suspect, and some voters. All senders
+     * choose the same voters, so that one of them soon has the reports of a majority. If all nodes told all others, a large
      * cluster would be flooded. Each listener gets one message with the suspects that concern it.
      */
     private void report() {
         unreported.removeIf(node -> !node.isFailing() || state.node(node.id) != node);
-        if (state.myself.isVoter()) {
+        if (state.voters.includes(state.myself)) {
             Map<Link, List<Node>> reports = new LinkedHashMap<>();
             unreported.stream().limit(GossipSection.ENTRIES_LIMIT).forEach(suspect ->
                     listeners(suspect).forEach(link -> reports.computeIfAbsent(link, _ -> new ArrayList<>()).add(suspect)));
@@ -192,7 +198,7 @@ public final class FailureDetector {
             }
             if (node.primary == suspect) {
                 listeners.add(link);
-            } else if (node.isVoter()) {
+            } else if (state.voters.includes(node)) {
                 voters.add(link);
             }
         }
@@ -240,9 +246,9 @@ public final class FailureDetector {
         state.changedSoft();
     }
 
-    /** A node has reported in its gossip whether another node fails. Only reports of primaries with slots count. */
+    /** A node has reported in its gossip whether another node fails. Only reports of voters count. */
     public void reported(Node node, Node reporter, GossipEntry entry) {
-        if (!reporter.isVoter() || state.nowMs < deafUntilMs) {
+        if (!state.voters.includes(reporter) || state.nowMs < deafUntilMs) {
             return;
         }
         if (entry.is(NodeFlag.FAIL) || entry.is(NodeFlag.PFAIL)) {
@@ -255,10 +261,10 @@ public final class FailureDetector {
         }
     }
 
-    /** The number of other primaries with slots that have recently reported the node as failing. */
+    /** The number of other voters that have recently reported the node as failing. */
     public int reports(Node node) {
         long oldestMs = state.nowMs - state.settings.nodeTimeoutMs() * VALIDITY;
-        node.failureReports.entrySet().removeIf(report -> report.getValue() < oldestMs || !report.getKey().isVoter());
+        node.failureReports.entrySet().removeIf(report -> report.getValue() < oldestMs || !state.voters.includes(report.getKey()));
         return node.failureReports.size();
     }
 
@@ -267,11 +273,12 @@ public final class FailureDetector {
      * against itself, since a small cluster may have no other voter. That report expires like any other.
      */
     private void failIfAgreed(Node node) {
-        boolean reportsItself = node.behind && node.isVoter()
+        boolean reportsItself = node.behind && node.ownsSlots()
                 && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * VALIDITY;
-        int needed = state.quorum() - (state.myself.isVoter() ? 1 : 0) - (reportsItself ? 1 : 0);
-        // This runs for each report, so the reports are checked one by one only if there may be enough.
-        if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed) {
+        // This runs for each report, so the reports are checked one by one only if they may be enough with this node and the suspect.
+        int needed = state.voters.quorum() - 2;
+        if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed || !state.voters.isMajority(
+                voter -> voter == state.myself || voter == node && reportsItself || node.failureReports.containsKey(voter))) {
             return;
         }
         state.notice("Marking node " + node + " as failing (quorum reached).");

@@ -73,7 +73,7 @@ public final class Membership {
     /** Whether a stranger may become a member. A node that knows no owner of slots is the newcomer itself, and may join any cluster. */
     public boolean admits(BusHeader stranger) {
         // the flag came in the same release as the promise
-        return !state.settings.promised() || state.size() == 0 || stranger.has(BusHeader.TELLS_ALL_OWNERS);
+        return !state.settings.promised() || state.ownerCount() == 0 || stranger.has(BusHeader.TELLS_ALL_OWNERS);
     }
 
     private void logRefusal(String ip, BusHeader stranger) {

@@ -11,10 +11,10 @@ import io.granary.gossip.state.Node;
 /**
  * Which nodes are pinged, and when. (1) Once a second, the node of five random ones that was silent longest. (2) Any node
  * that was silent for half the node timeout, so that each is asked at least once within a timeout. (3) All nodes, while
- * this node must find out whether its own claims still hold. (4) A primary pings the other primaries for their pledges
+ * this node must find out whether its own claims still hold. (4) A primary pings the voters for their pledges
  * ({@link Lease}), three times as often as those run out. In a large cluster that is most of all traffic. So there such
  * pings rarely carry gossip, and go to a majority and a few more. While no client writes and the cluster does not change, the
- * primary asks for no pledges.
+ * primary asks for no pledges. (5) A named voter pings each primary that has stopped asking, so that it suspects a silent one early.
  */
 public final class Pinging {
 
@@ -88,7 +88,7 @@ public final class Pinging {
 
     /** Whether this node has to ask the voters for new pledges with the next ticks. */
     boolean renewsLease() {
-        return state.myself.isVoter() && !leaseMayEnd();
+        return state.myself.ownsSlots() && !leaseMayEnd();
     }
 
     private boolean leaseMayEnd() {
@@ -119,26 +119,31 @@ public final class Pinging {
             }
             if (isStuck(link, node)) {
                 links.replace(link);
-            } else if (link.up && canBePinged(node) && state.nowMs - node.pongReceivedMs > state.settings.nodeTimeoutMs() / 2) {
+            } else if (link.up && canBePinged(node) && isDue(node)) {
                 messages.ping(link);
             }
         }
     }
 
+    private boolean isDue(Node node) {
+        return state.nowMs - node.pongReceivedMs > state.settings.nodeTimeoutMs() / 2
+                || node.ownsSlots() && state.voters.names(state.myself) && state.nowMs - node.dataReceivedMs > Pledges.lengthMs(state);
+    }
+
     private void renewLease() {
         Node me = state.myself;
-        if (!me.isVoter()) {
+        if (!me.ownsSlots()) {
             return;
         }
         long pledgeMs = Pledges.lengthMs(state);
-        int size = state.size();
-        int left = size <= SMALL ? size : size / 2 + size / SPARE_SHARE;
+        int size = state.ownerCount();
+        int left = size <= SMALL || state.voters.list().isNamed() ? Integer.MAX_VALUE : size / 2 + size / SPARE_SHARE;
         int count = state.nodes().size();
         int first = state.nodes().indexOf(me);
         for (int i = 1; i < count && left > 0; i++) {
             Node node = state.nodes().get((first + i) % count);
             Link link = node.openLink();
-            if (link != null && node.isVoter() && !node.isFailing()) {
+            if (link != null && state.voters.includes(node) && !node.isFailing()) {
                 left -= node.askedSequence != 0 && state.nowMs - node.askedMs > pledgeMs ? 0 : 1;
                 askForPledge(link, node, pledgeMs, size);
             }

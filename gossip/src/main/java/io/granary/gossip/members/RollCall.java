@@ -55,11 +55,11 @@ public final class RollCall {
     }
 
     private boolean mayBegin() {
-        return state.size() > Pinging.SMALL && state.myself.isVoter() && state.nowMs >= nextMs;
+        return state.ownerCount() > Pinging.SMALL && state.voters.includesAsOwner(state.myself) && state.nowMs >= nextMs;
     }
 
     private boolean isOverdue(Node node) {
-        return node.isVoter() && !node.isFailing() && node.openLink() != null && node.pingSentMs != 0
+        return node.ownsSlots() && !node.isFailing() && node.openLink() != null && node.pingSentMs != 0
                 && state.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs) > OVERDUE_MS;
     }
 
@@ -68,7 +68,7 @@ public final class RollCall {
         List<Link> links = new ArrayList<>();
         for (Node node : state.nodes()) {
             Link link = node.openLink();
-            if (link != null && node.isVoter() && node.pingSentMs == 0) {
+            if (link != null && node.ownsSlots() && node.pingSentMs == 0) {
                 links.add(link);
             }
         }

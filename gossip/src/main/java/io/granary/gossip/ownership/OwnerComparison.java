@@ -51,7 +51,7 @@ public final class OwnerComparison {
         }
         // release 0.3 tells only the number of its voters
         int known = ping.header().stamp() == null ? 0 : ping.header().stamp().voters();
-        boolean missesVoters = known > 0 && known + 2 <= state.size() && state.size() <= KnownOwners.ALL_TOLD_MOST;
+        boolean missesVoters = known > 0 && known + 2 <= state.ownerCount() && state.ownerCount() <= KnownOwners.ALL_TOLD_MOST;
         if (missesVoters) {
             messages.tellOwners(link, PingExtension.KnownClaims.NONE);
         }

@@ -32,6 +32,7 @@ public final class ClusterState {
     public final RandomGenerator random;
     public final Outbox out = new Outbox();
     public final OwnData data;
+    public final Voters voters;
     public final OwnFailover failover = new OwnFailover();
     public final OwnHandOver handOver = new OwnHandOver();
     public final OpenSlots open = new OpenSlots();
@@ -72,6 +73,7 @@ public final class ClusterState {
         this.random = random;
         this.myself = myself;
         this.data = new OwnData(myself, out);
+        this.voters = new Voters(nodes);
         nodes.add(myself);
     }
 
@@ -158,7 +160,7 @@ public final class ClusterState {
     /** Another node that leads the shard of a node, in this epoch or a later one; null if there is none. */
     public @Nullable Node successorOf(Node former, long epoch) {
         for (Node node : nodes()) {
-            if (node.configEpoch >= epoch && node != former && node.isVoter() && node.shard().equals(former.shard())) {
+            if (node.configEpoch >= epoch && node != former && node.ownsSlots() && node.shard().equals(former.shard())) {
                 return node;
             }
         }
@@ -175,7 +177,7 @@ public final class ClusterState {
         node.flags.remove(NodeFlag.PRIMARY);
         node.flags.remove(NodeFlag.REPLICA);
         node.flags.add(role);
-        nodes.votersChanged();
+        nodes.changed();
     }
 
     /** A node is contested in that epoch, 0 when it is not any more. */
@@ -206,7 +208,7 @@ public final class ClusterState {
     /** Gives slots to a node, no matter who had them. */
     public void assign(SlotSet slots, Node node) {
         boolean taken = owners.assign(slots, node);
-        nodes.votersChanged();
+        nodes.changed();
         if (node == myself) {
             lost.foundHere(slots);
         }
@@ -218,7 +220,7 @@ public final class ClusterState {
     /** Removes the owner of slots. */
     public void release(SlotSet slots) {
         if (owners.release(slots)) {
-            nodes.votersChanged();
+            nodes.changed();
             changed();
         }
     }
@@ -268,9 +270,13 @@ public final class ClusterState {
         return lost.take();
     }
 
-    /** The number of primaries with at least one slot. */
-    public int size() {
-        return nodes.voters();
+    /** The primaries with at least one slot. */
+    public List<Node> owners() {
+        return nodes.owners();
+    }
+
+    public int ownerCount() {
+        return owners().size();
     }
 
     public long greatestConfigEpoch() {
@@ -284,10 +290,6 @@ public final class ClusterState {
     /** Whether an unconfirmed claim of this node adds or removes a voter. */
     public boolean changesVoters() {
         return handOver.changesVoters || open.changesVoters;
-    }
-
-    public int quorum() {
-        return size() / 2 + 1;
     }
 
     /** The config epoch under which this node claims its slots: its own, or its primary's. */

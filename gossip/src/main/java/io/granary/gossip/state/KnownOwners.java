@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * How two nodes find out which owners of slots only one of them knows, without sending their tables to each other.
@@ -40,11 +39,12 @@ public final class KnownOwners {
 
     /** What a ping to a node says about the owners. {@code sure}: the ping asks for a confirmation. */
     List<PingExtension> ofPing(Node receiver, boolean sure) {
-        if (!receiver.comparesOwners || !sure && !state.data.recalls() && !(receiver.isVoter() && state.myself.isVoter())) {
+        boolean wantsPledge = state.voters.includes(receiver) && state.myself.ownsSlots();
+        if (!receiver.comparesOwners || !sure && !state.data.recalls() && !wantsPledge) {
             return List.of();
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
-        boolean needsAnswer = sure || state.downReason.isEmpty() || state.size() <= ALL_TOLD_MOST;
+        boolean needsAnswer = sure || state.downReason.isEmpty() || state.ownerCount() <= ALL_TOLD_MOST;
         boolean compares = state.data.recalls() || sure && state.changesVoters() || needsAnswer && knowsOtherVoters(receiver);
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
@@ -68,14 +68,14 @@ public final class KnownOwners {
         long changes = state.changes() + state.ownerChanges();
         if (digestedChanges != changes) {
             digestedChanges = changes;
-            digest = voters().mapToLong(voter -> mix(0, voter.shard().hashCode())).distinct().sum();
+            digest = state.owners().stream().mapToLong(owner -> mix(0, owner.shard().hashCode())).distinct().sum();
         }
         return new PingExtension.VotingShards(digest);
     }
 
     PingExtension.KnownClaims claims() {
         SlotSet abandoned = state.abandoned();
-        return new PingExtension.KnownClaims(voters().map(voter -> fingerprint(voter, abandoned)).toList());
+        return new PingExtension.KnownClaims(state.owners().stream().map(owner -> fingerprint(owner, abandoned)).toList());
     }
 
     /**
@@ -87,7 +87,7 @@ public final class KnownOwners {
         SlotSet abandoned = state.abandoned();
         Set<Long> unknown = new HashSet<>();
         List<Node> untold = new ArrayList<>();
-        voters().filter(owner -> owner != link.node && mayBeTold(owner)).forEach(owner -> {
+        state.owners().stream().filter(owner -> owner != link.node && mayBeTold(owner)).forEach(owner -> {
             long claim = fingerprint(owner, abandoned);
             if (!known.contains(claim) && unknown.add(claim) && !link.toldClaims.contains(claim)) {
                 untold.add(owner);
@@ -99,10 +99,6 @@ public final class KnownOwners {
 
     private boolean mayBeTold(Node owner) {
         return owner != state.myself || owner.configEpoch == state.storedConfigEpoch && state.failover.succeeded == null;
-    }
-
-    private Stream<Node> voters() {
-        return state.nodes().stream().filter(Node::isVoter);
     }
 
     private long fingerprint(Node owner, SlotSet abandoned) {

@@ -44,6 +44,8 @@ public final class Link {
 
     /** The sequence number of the last message with such a claim. */
     public long toldSequence;
+    /** The latest version of the list of voters that the peer has told on this link. */
+    public long votersVersion;
 
     /** How views show it. */
     public @Nullable LinkView view;

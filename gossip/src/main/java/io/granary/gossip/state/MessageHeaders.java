@@ -71,6 +71,7 @@ final class MessageHeaders {
                 messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
                         | (state.data.memory() == OwnData.Memory.TRUSTED ? 0 : BusHeader.RECALLS)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
+                        | BusHeader.COUNTS_NAMED_VOTERS | (me.witness ? BusHeader.WITNESS : 0)
                         | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
     }
@@ -82,6 +83,6 @@ final class MessageHeaders {
         boolean counted = state.data.replication().counted() != null;
         return new BusHeader.Stamp(
                 boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, counted, state.myself.historyEpoch,
-                answered == 0 ? state.size() : 0);
+                answered == 0 ? state.ownerCount() : 0);
     }
 }

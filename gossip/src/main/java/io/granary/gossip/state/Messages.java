@@ -125,7 +125,7 @@ public final class Messages {
         BusHeader header = headers.next();
         // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
         boolean provisional = !state.out.isStored(asker.storedFrom)
-                && (asker.isPrimary() && !asker.isVoter() || !state.myself.isVoter() && isAloneInFile());
+                && (asker.isPrimary() && !asker.ownsSlots() || !state.myself.ownsSlots() && isAloneInFile());
         if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), pledgeMs));
         }
@@ -276,7 +276,7 @@ public final class Messages {
     public void broadcastClaims() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
-            if (link != null && node.isVoter() && state.myself.isVoter()) {
+            if (link != null && state.voters.includes(node) && state.myself.ownsSlots()) {
                 inquire(link);
             } else if (link != null) {
                 pong(link);
@@ -319,7 +319,9 @@ public final class Messages {
 
     private List<PingExtension> withGrants(Link link, List<SlotGrant> grants) {
         List<PingExtension> told = new ArrayList<>(extensions.of(link));
-        grants.stream().filter(grant -> !grant.holder().equals(state.myself.id)).map(PingExtension.Granted::new).forEach(told::add);
+        boolean ownAreTold = state.myself.isPrimary() && state.failover.succeeded == null;
+        grants.stream().filter(grant -> !ownAreTold || !grant.holder().equals(state.myself.id)).map(PingExtension.Granted::new)
+                .forEach(told::add);
         return told;
     }
 
@@ -331,32 +333,25 @@ public final class Messages {
 
     // -- votes
 
+    /** A request for votes in the current epoch. {@code order}: what an operator has ordered. */
+    public BusHeader voteRequest(FailoverOrder order, SlotSet slots) {
+        BusHeader header = headers.nextAfterSave(order == FailoverOrder.NONE ? 0 : BusHeader.FORCE_ACK).with(slots);
+        return order == FailoverOrder.AGREED ? header.with(header.requireStamp().asSure()) : header;
+    }
+
     /**
-     * Asks nodes for their votes in the current epoch, once that epoch is on disk. A candidate that forgot the epoch in a crash
-     * could hold the same election again.
+     * Sends a {@link #voteRequest} once its epoch is on disk. A candidate that forgot the epoch in a crash could hold the same election
+     * again.
      *
-     * @param order what an operator has ordered
      * @param standing whether this node still stands for election; if it returns false, no node is asked
      */
-    public void requestVotes(
-            Collection<Node> nodes, FailoverOrder order, SlotSet slots, BooleanSupplier standing) {
-        BusHeader header = headers.nextAfterSave(order == FailoverOrder.NONE ? 0 : BusHeader.FORCE_ACK).with(slots);
-        requestVotes(
-                nodes, order == FailoverOrder.AGREED ? header.with(header.requireStamp().asSure()) : header, standing);
-    }
-
-    /** As before, but a voter refuses if another node has got one of the slots in this epoch or a later one. */
-    public void requestVotes(Collection<Node> nodes, SlotSet slots, long epoch, BooleanSupplier standing) {
-        requestVotes(nodes, headers.nextAfterSave(0).with(slots).with(epoch), standing);
-    }
-
-    private void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier standing) {
+    public void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier standing) {
         BusMessage request = new BusMessage.FailoverAuthRequest(header);
         BusMessage known = new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), List.of(), List.of(knownOwners.claims()));
         for (Node node : nodes) {
             Link link = BusSender.linkTo(node);
             if (link != null) {
-                if (node.comparesOwners && node.isVoter()) {
+                if (node.comparesOwners && state.voters.includes(node)) {
                     sender.sendAfterSave(link, known, standing);
                 }
                 sender.sendAfterSave(link, request, standing);

@@ -96,6 +96,10 @@ public final class Node {
 
     /** Whether its last message had {@link BusHeader#COMPARES_OWNERS}. */
     public boolean comparesOwners;
+    /** Whether its last message had {@link BusHeader#COUNTS_NAMED_VOTERS}. */
+    public boolean countsNamedVoters;
+    /** Whether the node takes no data ({@code cluster-witness}). */
+    public boolean witness;
 
     /** The last digest that the node has told; null before the first one. */
     public PingExtension.@Nullable VotingShards votingShards;
@@ -223,9 +227,14 @@ public final class Node {
         return behind && offset >= otherOffset;
     }
 
-    /** A primary with slots: it has a vote, and counts for majorities. */
-    public boolean isVoter() {
+    /** Whether the node is a primary with slots. {@link Voters} says whether it votes. */
+    public boolean ownsSlots() {
         return isPrimary() && !slots.isEmpty();
+    }
+
+    /** Why the node can get no slots, primary or replica; null if it can. */
+    public @Nullable String refusalOfData() {
+        return witness ? "Node " + id + " is a witness and takes no data (cluster-witness)" : null;
     }
 
     public boolean isFailing() {

@@ -16,8 +16,8 @@ final class NodeTable {
     private final List<Node> nodesToRead = Collections.unmodifiableList(nodes);
     private int contested;
 
-    /** How many voters there are; -1 where they are to be counted again. */
-    private int voters = -1;
+    /** Null if they have to be found again. */
+    private @Nullable List<Node> owners;
 
     /** In the order in which they were added. */
     List<Node> all() {
@@ -31,36 +31,40 @@ final class NodeTable {
     void add(Node node) {
         byId.put(node.id, node);
         nodes.add(node);
-        votersChanged();
+        changed();
     }
 
     void remove(Node node) {
         nodes.remove(node);
         byId.remove(node.id);
         contest(node, 0);
-        votersChanged();
+        changed();
     }
 
     void rename(Node node, NodeId id) {
         byId.remove(node.id);
         node.id = id;
         byId.put(id, node);
+        changed();
     }
 
-    /** A node has become a voter, or is none any more. */
-    void votersChanged() {
-        voters = -1;
+    /** A node has come or gone, or has another role or other slots. */
+    void changed() {
+        owners = null;
     }
 
-    /** The number of primaries with at least one slot. */
-    int voters() {
-        if (voters < 0) {
-            voters = 0;
+    /** The primaries with slots. This is the same object until the next change. */
+    List<Node> owners() {
+        if (owners == null) {
+            List<Node> found = new ArrayList<>();
             for (Node node : nodes) {
-                voters += node.isVoter() ? 1 : 0;
+                if (node.ownsSlots()) {
+                    found.add(node);
+                }
             }
+            owners = Collections.unmodifiableList(found);
         }
-        return voters;
+        return owners;
     }
 
     /** A node is contested in that epoch, 0 when it is not any more. */

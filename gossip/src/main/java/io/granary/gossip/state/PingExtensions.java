@@ -85,7 +85,7 @@ final class PingExtensions {
     /** The other nodes in the shard of a primary that may have lost data. Its own nodes file may be too old to name them. */
     List<Node> awaitedBy(@Nullable Node receiver) {
         return receiver == null || !receiver.behind ? List.of() : state.nodes().stream()
-                .filter(node -> node != state.myself && !node.isVoter() && node != receiver && node.shard().equals(receiver.shard()))
+                .filter(node -> node != state.myself && !node.ownsSlots() && node != receiver && node.shard().equals(receiver.shard()))
                 .toList();
     }
 

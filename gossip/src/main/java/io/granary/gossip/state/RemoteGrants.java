@@ -70,7 +70,7 @@ public final class RemoteGrants {
         boolean afterGrant = header.configEpoch() - 2 >= grant.epoch();
         return sender.id.equals(grant.holder())
                 ? header.isPrimary() || !afterGrant
-                : header.isPrimary() && sender.isVoter() && afterGrant && isOf(grant.holder(), sender.shard());
+                : header.isPrimary() && sender.ownsSlots() && afterGrant && isOf(grant.holder(), sender.shard());
     }
 
     /** A grant is open. */

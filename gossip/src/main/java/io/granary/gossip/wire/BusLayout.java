@@ -72,8 +72,8 @@ final class BusLayout {
 
     static final int STAMP_COUNTED = 8;
 
-    /** The two highest flags of the stamp are further message flags. */
-    static final int STAMP_MESSAGE_FLAGS_MASK = 0xc0;
+    /** The four highest flags of the stamp are further message flags. */
+    static final int STAMP_MESSAGE_FLAGS_MASK = 0xf0;
 
     static final int STAMP_MESSAGE_FLAGS_SHIFT = 18;
 
