@@ -249,7 +249,8 @@ class ArchitectureTest {
     @Test
     void noFutureHidesAFault() {
         check(noClasses().that().resideInAPackage("io.granary.node..")
-                .and().haveNameNotMatching(".*\\.(ClusterBus|EventLoops|Functions|GossipDriver|Replication|SeedSurvey|SetSlotCommand)")
+                .and().haveNameNotMatching(".*\\.(ClusterBus|EventLoops|Functions|GossipDriver|Replication|SeedSurvey)")
+                .and().haveNameNotMatching(".*\\.(SetSlotCommand|VotersCommand)")
                 .should().accessTargetWhere(describe("runs a task in a future", access ->
                         access.getTargetOwner().isAssignableTo(ExecutorService.class) && access.getName().matches("submit|invokeA..")
                         || access.getTargetOwner().isAssignableTo(CompletionStage.class)

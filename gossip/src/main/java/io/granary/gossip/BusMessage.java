@@ -30,6 +30,12 @@ public sealed interface BusMessage {
             return null;
         }
 
+        /** The list of voters that this heartbeat tells. */
+        public VoterList voters() {
+            PingExtension.KnownVoters known = extension(PingExtension.KnownVoters.class);
+            return known == null ? VoterList.FIRST : known.list();
+        }
+
         /** Whether the extensions describe the sender. If so, it has no names or grants but those in them. */
         public boolean describesSender() {
             return !extensions.stream().allMatch(PingExtension.OfOwners.class::isInstance);

@@ -39,6 +39,12 @@ public final class ClusterInfoText {
         counts(fields, view.counts().sent(), "sent");
         counts(fields, view.counts().received(), "received");
         put(fields, "total_cluster_links_buffer_limit_exceeded", linksOverLimit);
+        VotersView voters = view.voters();
+        if (voters.list().isNamed()) {
+            put(fields, "cluster_voters", voters.ids().size());
+            put(fields, "cluster_voters_reachable", voters.ids().stream().filter(view::reaches).count());
+            put(fields, "cluster_voters_version", voters.list().version());
+        }
         if (!view.ok()) {
             fields.put("cluster_down_reason", view.downReason());
         }

@@ -13,6 +13,7 @@ package io.granary.gossip;
  *     empty when none
  * @param replicas the settings about replicas
  * @param promised whether {@code cluster-promise} is on, which each new member must be able to take over
+ * @param witness {@code cluster-witness}
  */
 public record GossipSettings(
         long nodeTimeoutMs,
@@ -28,7 +29,8 @@ public record GossipSettings(
         String zone,
         ReplicaSettings replicas,
         ClientAddress clientAddress,
-        boolean promised) {
+        boolean promised,
+        boolean witness) {
 
     /** Elections may last for this time even if the node timeout is short, as in Redis. */
     private static final long ELECTION_LEAST_MS = 2000;
@@ -38,7 +40,7 @@ public record GossipSettings(
             long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster, boolean tlsReplication,
             String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
         this(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp, hostname, humanName, zone,
-                replicas, ClientAddress.NONE, false);
+                replicas, ClientAddress.NONE, false, false);
     }
 
     /** Redis's defaults for a node on a port. */
@@ -66,7 +68,8 @@ public record GossipSettings(
                 zone,
                 replicas,
                 clientAddress,
-                promised);
+                promised,
+                witness);
     }
 
     public GossipSettings withZone(String newZone) {
@@ -84,7 +87,8 @@ public record GossipSettings(
                 newZone,
                 replicas,
                 clientAddress,
-                promised);
+                promised,
+                witness);
     }
 
     public GossipSettings withReplicas(ReplicaSettings newReplicas) {
@@ -102,6 +106,12 @@ public record GossipSettings(
                 zone,
                 newReplicas,
                 clientAddress,
-                promised);
+                promised,
+                witness);
+    }
+
+    public GossipSettings asWitness() {
+        return new GossipSettings(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp,
+                hostname, humanName, zone, replicas, clientAddress, promised, true);
     }
 }

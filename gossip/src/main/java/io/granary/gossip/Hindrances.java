@@ -15,10 +15,12 @@ import java.util.List;
  * @param unsaved why the nodes file cannot be saved; empty if it can
  * @param undecided the slots of this primary's open hand-overs; for a replica, those of the grants that it would inherit
  * @param duplicates the processes that this node ignores, because they have the ID of another member
+ * @param delayingVoters the nodes for which an overdue change of the voters waits
  */
 public record Hindrances(
         boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved,
-        SlotSet undecided, List<Duplicate> duplicates) {
+        SlotSet undecided, List<Duplicate> duplicates, List<NodeId> delayingVoters) {
 
-    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY, List.of());
+    public static final Hindrances NONE =
+            new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY, List.of(), List.of());
 }

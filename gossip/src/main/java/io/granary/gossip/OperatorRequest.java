@@ -1,6 +1,7 @@
 package io.granary.gossip;
 
 import io.granary.slots.SlotSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A change that an operator asks for with a CLUSTER command; checked and answered by the machine. */
@@ -39,6 +40,14 @@ public sealed interface OperatorRequest {
     record Reset(boolean hard) implements OperatorRequest {}
 
     record SaveConfig() implements OperatorRequest {}
+
+    /**
+     * Changes the list of voters. The answer comes when the change is complete, or after ten seconds.
+     *
+     * @param ids as the operator wrote them; empty for the primaries with slots
+     * @param force without the old voters, whose majority is lost
+     */
+    record SetVoters(List<String> ids, boolean force) implements OperatorRequest {}
 
     /** Answers the number of failure reports. */
     record CountFailureReports(String id) implements OperatorRequest {}

@@ -25,8 +25,11 @@ public sealed interface PingExtension {
     /** A node that was forgotten. Gossip must not add it again for {@code ttlS} seconds. */
     record ForgottenNode(NodeId id, long ttlS) implements PingExtension {}
 
-    /** What the sender knows of the owners of slots. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
-    sealed interface OfOwners extends PingExtension {}
+    /** What the sender knows of owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
+    sealed interface OfOwners extends PingExtension permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, VoterMessage {}
+
+    /** The latest list that the sender knows. Each question and each answer has it, unless it is {@link VoterList#FIRST}. */
+    record KnownVoters(VoterList list) implements OfOwners {}
 
     /** A digest of the IDs of all shards with slots. */
     record VotingShards(long digest) implements OfOwners {}

@@ -35,6 +35,9 @@ public final class FailoverOrders {
         if (node == state.myself) {
             return "Can't replicate myself";
         }
+        if (state.myself.witness || node.witness) {
+            return (node.witness ? node : state.myself).refusalOfData();
+        }
         if (node.isReplica()) {
             return "I can only replicate a master, not a replica.";
         }

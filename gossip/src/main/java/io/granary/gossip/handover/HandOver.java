@@ -225,6 +225,11 @@ public final class HandOver {
         return sender == state.myself.primary && !state.voters.names(state.myself);
     }
 
+    /** The list of voters has another version. If the owners begin to vote, a target may have to abstain before its next answer. */
+    public void votersChanged() {
+        bind();
+    }
+
     public void saveFailed() {
         grants.saveFailed();
         claims.saveFailed();

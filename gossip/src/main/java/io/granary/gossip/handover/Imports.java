@@ -109,6 +109,9 @@ final class Imports {
     }
 
     private @Nullable String refusal(OperatorRequest.PrepareClaim step, Node source) {
+        if (state.myself.witness) {
+            return state.myself.refusalOfData();
+        }
         if (state.handOver.kept.intersects(step.slots())) {
             // An earlier hand-over of these slots is open, and may still need their keys.
             return Claims.UNDECIDED;

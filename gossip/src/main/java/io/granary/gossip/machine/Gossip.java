@@ -43,6 +43,7 @@ import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
+import io.granary.gossip.voters.VoterChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,7 @@ public final class Gossip {
     private final OwnRole role;
     private final Election election;
     private final Recall recall;
+    private final VoterChange voters;
     private final ShardSplit split;
     private final EpochOrders epochOrders;
     private final ReplicaMigration migration;
@@ -144,17 +146,20 @@ public final class Gossip {
         this.duplicates = new Duplicates(state, links, messages);
         this.failures = new FailureDetector(state, messages, safety.pledges());
         this.rollCall = new RollCall(state, messages);
+        this.voters = new VoterChange(state, messages, safety.votes(), known, this::votersChanged);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(
                 state, links, messages, membership, duplicates, failures, rollCall, claims, epochs, safety.votes(), election, manual,
-                safety, handOver, blacklist, known, recall);
+                safety, handOver, blacklist, known, recall,
+                voters);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
                 new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims,
-                new SlotMoves(state, messages, epochs, higher, unconfirmed));
+                new SlotMoves(state, messages, epochs, higher, unconfirmed),
+                voters);
         this.views = new Views(state, messages, handOver);
-        this.stored = new StoredState(state, handOver, known, unconfirmed);
+        this.stored = new StoredState(state, handOver, known, unconfirmed, voters);
     }
 
     /** The name of this node; another one after CLUSTER RESET HARD. */
@@ -169,7 +174,7 @@ public final class Gossip {
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
                 health.confirming() || me.ownsSlots() && state.data.recalls(),
                 me.ownsSlots() && safety.isContested(), election.hindrance(), safety.exclusionRefusal(),
-                Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected());
+                Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected(), voters.overdue());
     }
 
     /**
@@ -249,6 +254,7 @@ public final class Gossip {
         role.leaveDemotedPrimary();
         role.followLeaderOfShard();
         role.yieldToLaterHistories();
+        voters.step();
         safety.step();
         election.step();
         recall.step();
@@ -264,11 +270,21 @@ public final class Gossip {
     private void asked(long number, OperatorRequest request) {
         if (request instanceof OperatorRequest.HandOverStep step) {
             handOver.asked(number, step);
+        } else if (request instanceof OperatorRequest.SetVoters set) {
+            voters.asked(number, set);
         } else if (request instanceof OperatorRequest.BumpEpoch && epochOrders.needMajority()) {
             epochOrders.bump(number);
         } else {
             operators.asked(number, request);
         }
+    }
+
+    private void votersChanged() {
+        safety.votersChanged();
+        election.votersChanged();
+        recall.votersChanged();
+        handOver.votersChanged();
+        failures.votersChanged();
     }
 
     private void linkDown(Input.LinkDown down) {
@@ -427,6 +443,7 @@ public final class Gossip {
         me.hostname = settings.hostname();
         me.humanName = settings.humanName();
         me.zone = settings.zone();
+        me.witness = settings.witness();
         me.priority = settings.replicas().priority();
         me.clientAddress = settings.clientAddress();
         if (!settings.announceIp().isEmpty() || announced) {

@@ -14,6 +14,7 @@ import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.voters.VoterChange;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -51,6 +52,7 @@ final class Operators {
     private final Blacklist blacklist;
     private final IgnoredClaims ignoredClaims;
     private final SlotMoves moves;
+    private final VoterChange voters;
     private final List<Claim> claims = new ArrayList<>();
 
     Operators(
@@ -63,7 +65,8 @@ final class Operators {
             FailoverOrders failovers,
             Blacklist blacklist,
             IgnoredClaims ignoredClaims,
-            SlotMoves moves) {
+            SlotMoves moves,
+            VoterChange voters) {
         this.state = state;
         this.links = links;
         this.messages = messages;
@@ -74,6 +77,7 @@ final class Operators {
         this.blacklist = blacklist;
         this.ignoredClaims = ignoredClaims;
         this.moves = moves;
+        this.voters = voters;
     }
 
     void asked(long number, OperatorRequest request) {
@@ -164,7 +168,7 @@ final class Operators {
                 state.open.stray = slots;
                 yield OK;
             }
-            case OperatorRequest.HandOverStep step -> throw new IllegalArgumentException(step + " takes time");
+            case OperatorRequest.HandOverStep _, OperatorRequest.SetVoters _ -> throw new IllegalArgumentException(request + " takes time");
         };
     }
 
@@ -188,6 +192,9 @@ final class Operators {
     }
 
     private Outcome addSlots(int[] slots) {
+        if (state.myself.witness) {
+            return done(state.myself.refusalOfData());
+        }
         if (state.myself.isReplica()) {
             return error("Please use ADDSLOTS only with masters.");
         }
@@ -287,7 +294,10 @@ final class Operators {
         state.open.clear();
         blacklist.clear();
         ignoredClaims.clear();
-        if (hard) {
+        // under its old ID, this node would vote without knowing what it has decided
+        boolean named = state.voters.names(state.myself);
+        voters.reset();
+        if (hard || named) {
             state.currentEpoch = 0;
             state.lastVoteEpoch = 0;
             state.myself.configEpoch = 0;

@@ -31,6 +31,7 @@ import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
+import io.granary.gossip.voters.VoterChange;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -63,6 +64,7 @@ final class Reception {
     private final Blacklist blacklist;
     private final RemoteGrants grants;
     private final Recall recall;
+    private final VoterChange voters;
     private final OwnerComparison comparison;
 
     /** The last ping of each primary whose pledge waits for a save. */
@@ -87,7 +89,8 @@ final class Reception {
             HandOver handOver,
             Blacklist blacklist,
             RemoteGrants grants,
-            Recall recall) {
+            Recall recall,
+            VoterChange voters) {
         this.state = state;
         this.links = links;
         this.messages = messages;
@@ -105,6 +108,7 @@ final class Reception {
         this.blacklist = blacklist;
         this.grants = grants;
         this.recall = recall;
+        this.voters = voters;
         this.comparison = new OwnerComparison(state, messages);
     }
 
@@ -128,6 +132,7 @@ final class Reception {
         links.signOfLife(sender);
         boolean believed = !recall.mayHaveForgotten(sender, message.header());
         boolean news = isNews(sender, link, message.header()) && believed;
+        voters.heard(link, sender, message, news);
         recall.heard(link, sender, message);
         if (believed) {
             // Epochs only grow, so an old message does no harm here. A request for votes waits for the disk and may arrive after
@@ -194,10 +199,10 @@ final class Reception {
         boolean meet = heartbeat.type() == MessageType.MEET;
         membership.learnOwnAddress(link, meet);
         if (meet && !heartbeat.header().sender().equals(state.myself.id)) {
-            membership.metBy(heartbeat.header(), link);
+            membership.metBy(heartbeat, link);
         }
         // with an answer, a refused node would regard itself as a member
-        if (membership.admits(heartbeat.header())) {
+        if (membership.admits(heartbeat)) {
             messages.introduce(link, heartbeat.header());
         }
     }
@@ -211,7 +216,7 @@ final class Reception {
             if (links.isGone(node)) {
                 failures.refused(node);
             }
-        } else if (membership.shakeHands(link, heartbeat.header())) {
+        } else if (membership.shakeHands(link, heartbeat)) {
             fromMember(link, node, heartbeat);
         }
     }
@@ -286,6 +291,7 @@ final class Reception {
             heartbeat.gossip().stream().filter(entry -> state.node(entry.id()) == null).forEach(membership::heardOf);
         }
         comparison.heard(link, sender, heartbeat);
+        voters.told(link, sender, heartbeat);
         if (heartbeat.type() != MessageType.PONG) {
             answer(link, sender, heartbeat, sure);
         }

@@ -8,6 +8,7 @@ import io.granary.gossip.ownership.UnconfirmedClaims;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
+import io.granary.gossip.voters.VoterChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -22,12 +23,14 @@ final class StoredState {
     private final HandOver handOver;
     private final RemoteGrants grants;
     private final UnconfirmedClaims unconfirmed;
+    private final VoterChange voters;
 
-    StoredState(ClusterState state, HandOver handOver, RemoteGrants grants, UnconfirmedClaims unconfirmed) {
+    StoredState(ClusterState state, HandOver handOver, RemoteGrants grants, UnconfirmedClaims unconfirmed, VoterChange voters) {
         this.state = state;
         this.handOver = handOver;
         this.grants = grants;
         this.unconfirmed = unconfirmed;
+        this.voters = voters;
     }
 
     /** Returns the present content of the nodes file. */
@@ -46,7 +49,7 @@ final class StoredState {
         state.contested().forEach(node -> contested.put(node.id, node.contestedEpoch));
         return new NodesFile(
                 entries, migrating, importing, state.currentEpoch, state.lastVoteEpoch, contested, handOver.stored(),
-                state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.isNewcomer());
+                state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.isNewcomer(), voters.stored());
     }
 
     private NodesFile.Entry entry(Node node) {
@@ -107,6 +110,7 @@ final class StoredState {
         if (file.newcomer()) {
             state.data.becomeNewcomer();
         }
+        voters.restore(file.voters());
         grants.restore(file.grants());
         unconfirmed.restore(file.arrivals());
         handOver.restore(file.handOvers());

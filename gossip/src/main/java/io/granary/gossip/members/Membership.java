@@ -1,9 +1,11 @@
 package io.granary.gossip.members;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.VoterList;
 import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * stored it, and answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
  *
  * <p>A cluster with {@code cluster-promise} admits no node of Redis, Valkey or release 0.2. Such a node would acknowledge writes without a
- * quorum as soon as it had slots.
+ * quorum as soon as it had slots. A cluster with named voters admits only nodes that count them.
  */
 public final class Membership {
 
@@ -60,10 +62,11 @@ public final class Membership {
      * An unknown node has sent a MEET. This node begins a handshake with it, at the address that it announces, or else at the
      * one from which it has connected.
      */
-    public void metBy(BusHeader header, Link link) {
+    public void metBy(BusMessage.Heartbeat meet, Link link) {
+        BusHeader header = meet.header();
         String ip = header.ip().isEmpty() ? link.peerIp : header.ip();
-        if (!admits(header)) {
-            logRefusal(ip, header);
+        if (!admits(meet)) {
+            logRefusal(ip, meet);
             return;
         }
         handshake(ip, clientPort(header.port(), header.secondPort()), tlsPort(header.port(), header.secondPort()),
@@ -71,14 +74,31 @@ public final class Membership {
     }
 
     /** Whether a stranger may become a member. A node that knows no owner of slots is the newcomer itself, and may join any cluster. */
-    public boolean admits(BusHeader stranger) {
-        // the flag came in the same release as the promise
-        return !state.settings.promised() || state.ownerCount() == 0 || stranger.has(BusHeader.TELLS_ALL_OWNERS);
+    public boolean admits(BusMessage.Heartbeat stranger) {
+        return refusal(stranger) == null;
     }
 
-    private void logRefusal(String ip, BusHeader stranger) {
-        state.warning("The node " + ip + ":" + stranger.port() + " cannot join, because it cannot keep the promise of this cluster "
-                + "(cluster-promise). Start it with Granary 0.3, or run 'granary promise off'");
+    private @Nullable String refusal(BusMessage.Heartbeat stranger) {
+        if (state.voters.list().isNamed() && !stranger.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
+            return "it cannot count the named voters of this cluster. Start it with Granary 0.5, or run 'granary voters --owners'";
+        }
+        if (hasOtherVoters(stranger.voters())) {
+            return "it has the voters of another cluster. Send it CLUSTER RESET first";
+        }
+        // the flag came in the same release as the promise
+        return !state.settings.promised() || state.ownerCount() == 0 || stranger.header().has(BusHeader.TELLS_ALL_OWNERS) ? null
+                : "it cannot keep the promise of this cluster (cluster-promise). Start it with Granary 0.3, or run 'granary promise off'";
+    }
+
+    /** Whether the list of a stranger would replace that of this cluster, although no node here is known to have chosen it. */
+    private boolean hasOtherVoters(VoterList told) {
+        VoterList own = state.voters.list();
+        return (own.isNamed() || told.isNamed() && state.allOwned()) && told.version() >= own.version() && !told.equals(own)
+                && state.nodes().stream().noneMatch(node -> told.names(node.id));
+    }
+
+    private void logRefusal(String ip, BusMessage.Heartbeat stranger) {
+        state.warning("The node " + ip + ":" + stranger.header().port() + " cannot join, because " + refusal(stranger));
     }
 
     private void handshake(String ip, int port, int tlsPort, int busPort, boolean meet, @Nullable NodeId expected) {
@@ -163,7 +183,8 @@ public final class Membership {
      * A node in the handshake state has answered with its own ID. Returns whether it joins the table under that ID, which is
      * false if the table already contains it, or if the node is not expected or not admitted.
      */
-    public boolean shakeHands(Link link, BusHeader header) {
+    public boolean shakeHands(Link link, BusMessage.Heartbeat answer) {
+        BusHeader header = answer.header();
         Node node = link.peer();
         Node known = state.node(header.sender());
         if (known != null) {
@@ -177,8 +198,8 @@ public final class Membership {
             remove(node);
             return false;
         }
-        if (!admits(header)) {
-            logRefusal(node.ip, header);
+        if (!admits(answer)) {
+            logRefusal(node.ip, answer);
             remove(node);
             return false;
         }

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.Output;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.StoredVoters;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.ownership.UnconfirmedClaims;
@@ -45,6 +46,8 @@ import org.jspecify.annotations.Nullable;
  *     moves (see {@link UnconfirmedClaims})
  * @param newcomer whether this replica came from another shard and was not in sync with its primary yet: its data file
  *     holds the other shard's data
+ * @param voters in the field {@code voters} while voters are named, so that release 0.4 refuses the file: it would count other majorities.
+ *     Otherwise in a further field {@code newcomer voters=...}, which that release reads as "no"
  */
 public record NodesFile(
         List<Entry> nodes,
@@ -57,7 +60,8 @@ public record NodesFile(
         SlotSet abandoned,
         List<SlotGrant> grants,
         Map<NodeId, SlotSet> arrivals,
-        boolean newcomer) {
+        boolean newcomer,
+        StoredVoters voters) {
 
     /** A file without Granary's own fields, as redis-server writes it. */
     public NodesFile(
@@ -67,7 +71,7 @@ public record NodesFile(
             long currentEpoch,
             long lastVoteEpoch) {
         this(nodes, migrating, importing, currentEpoch, lastVoteEpoch, Map.of(), List.of(), SlotSet.EMPTY, List.of(),
-                Map.of(), false);
+                Map.of(), false, StoredVoters.NONE);
     }
 
     public NodesFile {
@@ -196,6 +200,12 @@ public record NodesFile(
     /** This node's own line. */
     public Entry myself() {
         return nodes.stream().filter(node -> node.flags().contains(NodeFlag.MYSELF)).findFirst().orElseThrow();
+    }
+
+    /** Whether this node owns, moves or replicates slots. */
+    public boolean hasPartInData() {
+        return !myself().slots().isEmpty() || myself().primary() != null
+                || !migrating.isEmpty() || !importing.isEmpty() || !handOvers.isEmpty();
     }
 
     /** The file's content, checksum and all. */

@@ -3,7 +3,9 @@ package io.granary.gossip.nodesfile;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.StoredVoters;
 import io.granary.gossip.wire.Names;
+import io.granary.gossip.wire.VotersText;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +42,7 @@ final class NodesFileReader {
     private final NodeId[] owners = new NodeId[Slot.COUNT];
     private SlotSet abandoned = SlotSet.EMPTY;
     private boolean newcomer;
+    private StoredVoters voters = StoredVoters.NONE;
     private boolean myselfSeen;
     private boolean varsSeen;
     private long currentEpoch;
@@ -94,7 +97,7 @@ final class NodesFileReader {
             currentEpoch = Math.max(currentEpoch, node.configEpoch());
         }
         return new NodesFile(nodes, migrating, importing, currentEpoch, lastVoteEpoch, contested, handOvers, abandoned,
-                grants, arrivals, newcomer);
+                grants, arrivals, newcomer, voters);
     }
 
     private void line(String line, boolean ended, String before) throws Damaged {
@@ -139,7 +142,8 @@ final class NodesFileReader {
                 case "abandoned" -> abandoned = slots(words[i + 1]);
                 case "grants" -> grants(words[i + 1]);
                 case "arrivals" -> arrivals(words[i + 1]);
-                case "newcomer" -> newcomer = words[i + 1].equals("yes");
+                case "newcomer" -> newcomer(words[i + 1]);
+                case "voters" -> voters(words[i + 1]);
                 default -> skipped.add(words[i]);
             }
         }
@@ -148,6 +152,21 @@ final class NodesFileReader {
             throw new Damaged("unknown field '" + skipped.iterator().next() + "'; a newer version may have written it");
         }
         varsSeen = true;
+    }
+
+    private void newcomer(String value) throws Damaged {
+        newcomer = value.equals("yes");
+        if (value.startsWith(NodesFileText.SKIPPED_VOTERS)) {
+            voters(value.substring(NodesFileText.SKIPPED_VOTERS.length()));
+        }
+    }
+
+    private void voters(String text) throws Damaged {
+        try {
+            voters = VotersText.stored(text);
+        } catch (IllegalArgumentException _) {
+            throw new Damaged("voters '" + text + "'");
+        }
     }
 
     private void handOvers(String list) throws Damaged {

@@ -3,6 +3,7 @@ package io.granary.gossip.nodesfile;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.wire.VotersText;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -18,6 +19,7 @@ final class NodesFileText {
     static final String ARRIVALS = " arrivals ";
     static final String GRANTS = " grants ";
     static final String NEWCOMER = " newcomer yes";
+    static final String SKIPPED_VOTERS = "voters=";
     static final String CHECKSUM = " crc32c ";
 
     private NodesFileText() {}
@@ -54,6 +56,9 @@ final class NodesFileText {
         for (Map.Entry<NodeId, SlotSet> arrival : new TreeMap<>(file.arrivals()).entrySet()) {
             text.append(separator).append(arrival.getKey()).append(':').append(word(arrival.getValue()));
             separator = ",";
+        }
+        if (!file.voters().isEmpty()) {
+            text.append(file.voters().list().isNamed() ? " voters " : " newcomer " + SKIPPED_VOTERS).append(VotersText.of(file.voters()));
         }
         if (file.newcomer()) {
             text.append(NEWCOMER);

@@ -40,6 +40,9 @@ public final class SlotMoves {
 
     /** Returns the reason why this node refuses the request of an operator, or null. */
     public @Nullable String refusal(OperatorRequest.SetSlot request) {
+        if (state.myself.witness && request instanceof OperatorRequest.SetSlotImporting) {
+            return state.myself.refusalOfData();
+        }
         return state.myself.isReplica() ? "Please use SETSLOT only with masters." : refusalOfPrimary(request);
     }
 
@@ -113,7 +116,7 @@ public final class SlotMoves {
         if (node == null) {
             return unknown;
         }
-        return node.isReplica() ? "Target node is not a master" : null;
+        return node.isReplica() ? "Target node is not a master" : node.refusalOfData();
     }
 
     /** The primary of this node's shard. */

@@ -62,4 +62,9 @@ public final class Link {
     public Node peer() {
         return Objects.requireNonNull(node);
     }
+
+    /** The peer is told each claim that it does not know once more. */
+    public void forgetToldClaims() {
+        toldClaims = Set.of();
+    }
 }

@@ -8,6 +8,8 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.VoterList;
+import io.granary.gossip.VoterMessage;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What this node says on the bus: heartbeats, failures, claims of slots, and requests for votes and their answers. */
 public final class Messages {
@@ -113,7 +116,7 @@ public final class Messages {
                 stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
                 stamp.counted(), stamp.historyEpoch(), 0);
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
-                MessageType.PONG, header.with(sure), gossip.contested(link.node), knownOwners.ofAnswer(ping, true)));
+                MessageType.PONG, header.with(sure), gossip.contested(link.node), withVoters(link.node, knownOwners.ofAnswer(ping, true))));
     }
 
     /**
@@ -155,7 +158,8 @@ public final class Messages {
 
     /** The answer to a node that is unknown here but may know this node and wait for its names. */
     public void introduce(Link link, BusHeader stranger) {
-        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS), List.of());
+        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS),
+                withVoters(stranger.has(BusHeader.COUNTS_NAMED_VOTERS), List.of()));
         if (stranger.stamp() != null) {
             sender.sendAnyway(link, pong);
         } else {
@@ -208,7 +212,8 @@ public final class Messages {
     }
 
     private void heartbeat(Link link, MessageType type, BusHeader header, boolean gossips, List<PingExtension> further) {
-        sender.send(link, heartbeat(link, type, header, gossips, link.node != null && link.node.readsExtensions, further));
+        sender.send(link, heartbeat(link, type, header, gossips, link.node != null && link.node.readsExtensions,
+                withVoters(link.node, further)));
     }
 
     private BusMessage.Heartbeat heartbeat(
@@ -331,6 +336,47 @@ public final class Messages {
                 link, new BusMessage.Update(headers.nextAfterSave(0), owner.configEpoch, owner.id, claimsOf(owner)));
     }
 
+    // -- the list of voters
+
+    private List<PingExtension> withVoters(@Nullable Node receiver, List<PingExtension> others) {
+        return withVoters(receiver != null && receiver.countsNamedVoters, others);
+    }
+
+    /** Redis would log a warning for each list, and can only be a member while the owners vote. */
+    private List<PingExtension> withVoters(boolean understood, List<PingExtension> others) {
+        VoterList list = state.voters.list();
+        if (list.version() == 0 || !list.isNamed() && !understood) {
+            return others;
+        }
+        List<PingExtension> all = new ArrayList<>(others);
+        all.add(new PingExtension.KnownVoters(list));
+        return all;
+    }
+
+    /** Sends a step of a change of the voters, and the contested nodes, once all that this node knows is on disk. */
+    public void send(Link link, VoterMessage message) {
+        List<PingExtension> told = withVoters(link.node,
+                message.kind() == VoterMessage.Kind.LEARN ? List.of(message, knownOwners.claims()) : List.of(message));
+        if (message.kind() == VoterMessage.Kind.CHECKED) {
+            // a voter whose disk hangs must not prevent its replacement
+            sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), told));
+        } else {
+            state.out.saveAll();
+            sender.sendAfterSave(
+                    link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), gossip.contested(link.node), told));
+        }
+    }
+
+    /** As before, to each of these nodes that is connected. */
+    public void send(List<Node> nodes, VoterMessage message) {
+        for (Node node : nodes) {
+            Link link = BusSender.linkTo(node);
+            if (link != null && node.countsNamedVoters) {
+                send(link, message);
+            }
+        }
+    }
+
     // -- votes
 
     /** A request for votes in the current epoch. {@code order}: what an operator has ordered. */
@@ -347,11 +393,13 @@ public final class Messages {
      */
     public void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier standing) {
         BusMessage request = new BusMessage.FailoverAuthRequest(header);
-        BusMessage known = new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), List.of(), List.of(knownOwners.claims()));
+        BusHeader before = headers.nextAfterSave(0);
+        List<PingExtension> claims = List.of(knownOwners.claims());
         for (Node node : nodes) {
             Link link = BusSender.linkTo(node);
             if (link != null) {
                 if (node.comparesOwners && state.voters.includes(node)) {
+                    BusMessage known = new BusMessage.Heartbeat(MessageType.PONG, before, List.of(), withVoters(node, claims));
                     sender.sendAfterSave(link, known, standing);
                 }
                 sender.sendAfterSave(link, request, standing);

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -91,6 +92,11 @@ public final class RemoteGrants {
         String shard = candidate.shard();
         return all().sorted(Comparator.comparing(grant -> !isOf(grant.holder(), shard) && !isOf(grant.target(), shard)))
                 .limit(TOLD_LIMIT).toList();
+    }
+
+    /** All grants that this node knows, in parts that fit into a message. */
+    public List<List<SlotGrant>> inParts() {
+        return all().gather(Gatherers.windowFixed(TOLD_LIMIT)).toList();
     }
 
     private Stream<SlotGrant> all() {

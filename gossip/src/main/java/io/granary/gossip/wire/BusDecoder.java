@@ -269,6 +269,9 @@ public final class BusDecoder {
             case BusLayout.KNOWN_CLAIMS -> {
                 return new PingExtension.KnownClaims(Stream.iterate(from, at -> at < to, at -> at + Long.BYTES).map(in::getLong).toList());
             }
+            case BusLayout.KNOWN_VOTERS, BusLayout.VOTER_MESSAGE -> {
+                return ofVoters(type, measuredText(in, from, to, "voters"));
+            }
             case BusLayout.SHARD_MEMBER -> {
                 atLeast(NodeId.LENGTH, from, to);
                 return new PingExtension.ShardMember(id(in, from));
@@ -301,6 +304,14 @@ public final class BusDecoder {
             default -> {
                 return null;
             }
+        }
+    }
+
+    private static PingExtension ofVoters(int type, String text) throws Malformed {
+        try {
+            return type == BusLayout.KNOWN_VOTERS ? new PingExtension.KnownVoters(VotersText.list(text)) : VotersText.message(text);
+        } catch (IllegalArgumentException _) {
+            throw new Malformed("not a text about voters");
         }
     }
 

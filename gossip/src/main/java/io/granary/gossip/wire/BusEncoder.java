@@ -7,6 +7,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.VoterMessage;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -81,6 +82,8 @@ public final class BusEncoder {
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
             case PingExtension.VotingShards _ -> Long.BYTES;
+            case PingExtension.KnownVoters known -> Integer.BYTES + VotersText.of(known.list()).length();
+            case VoterMessage message -> Integer.BYTES + VotersText.of(message).length();
             case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
             case PingExtension.ShardMember _ -> NodeId.LENGTH;
             case PingExtension.HistoryEpoch _ -> Long.BYTES;
@@ -170,13 +173,15 @@ public final class BusEncoder {
                 }
                 case PingExtension.ShardId shard -> putText(out, shard.id());
                 case PingExtension.VotingShards(long digest) -> out.putLong(digest);
+                case PingExtension.KnownVoters known -> putMeasured(out, VotersText.of(known.list()));
+                case VoterMessage message -> putMeasured(out, VotersText.of(message));
                 case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
                 case PingExtension.ShardMember(NodeId id) -> putText(out, id.hex());
                 case PingExtension.HistoryEpoch(long epoch) -> out.putLong(epoch);
                 case PingExtension.ReturnedClaim claim -> putClaim(out, claim);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
-                case PingExtension.EventInterest(String names) -> putText(out.putInt(names.length()), names);
-                case PingExtension.SharedVersion(String version) -> putText(out.putInt(version.length()), version);
+                case PingExtension.EventInterest(String names) -> putMeasured(out, names);
+                case PingExtension.SharedVersion(String version) -> putMeasured(out, version);
             }
             out.position(start + length);
         }
@@ -220,6 +225,8 @@ public final class BusEncoder {
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
             case PingExtension.VotingShards _ -> BusLayout.VOTING_SHARDS;
+            case PingExtension.KnownVoters _ -> BusLayout.KNOWN_VOTERS;
+            case VoterMessage _ -> BusLayout.VOTER_MESSAGE;
             case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;
             case PingExtension.ShardMember _ -> BusLayout.SHARD_MEMBER;
             case PingExtension.HistoryEpoch _ -> BusLayout.HISTORY_EPOCH;
@@ -236,5 +243,9 @@ public final class BusEncoder {
 
     private static void putText(ByteBuffer out, String text) {
         out.put(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    private static void putMeasured(ByteBuffer out, String text) {
+        putText(out.putInt(text.length()), text);
     }
 }

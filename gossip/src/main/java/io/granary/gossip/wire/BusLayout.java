@@ -136,6 +136,9 @@ final class BusLayout {
 
     /** The extension contains fingerprints of 8 bytes each. */
     static final int KNOWN_CLAIMS = 0x4781;
+    /** Each of these contains the length of a {@link VotersText}, and the text. */
+    static final int KNOWN_VOTERS = 0x4783;
+    static final int VOTER_MESSAGE = 0x4784;
 
     /** The extension contains a shard ID, an epoch in 8 bytes, and slots as in the header. */
     static final int RETURNED_CLAIM = 0x4782;

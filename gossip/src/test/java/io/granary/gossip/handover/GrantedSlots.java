@@ -9,6 +9,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.StoredVoters;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.nodesfile.NodesFile;
@@ -133,7 +134,8 @@ abstract class GrantedSlots {
         machine.disk = new NodesFile(
                 file.nodes(), file.migrating(), file.importing(), file.currentEpoch(), file.lastVoteEpoch(), file.contested(),
                 List.of(open), file.abandoned(), Stream.concat(file.grants().stream(), heard.stream()).toList(), file.arrivals(),
-                file.newcomer()).text().getBytes(StandardCharsets.ISO_8859_1);
+                file.newcomer(),
+                StoredVoters.NONE).text().getBytes(StandardCharsets.ISO_8859_1);
         machine.start();
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.StoredVoters;
 import io.granary.slots.SlotSet;
 import io.granary.slots.kit.FreePorts;
 import io.granary.slots.kit.RedisServer;
@@ -55,7 +56,8 @@ final class NodesFileTest {
                 SlotSet.of(150, 160, 161),
                 List.of(new SlotGrant(THREE, ONE.hex(), TWO, 13, SlotSet.of(7, 8))),
                 Map.of(TWO, SlotSet.of(0, 2)),
-                true);
+                true,
+                StoredVoters.NONE);
     }
 
     @Test

@@ -223,6 +223,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
                 new ClusterReports(this).table(),
                 new ClusterSlotsCommands(this, setSlot).table(),
                 scan.table(),
+                List.of(new VotersCommand(this).row()),
                 new ClusterMembershipCommands(this, () -> onReset.run()).table());
     }
 

@@ -101,6 +101,8 @@ public final class ClusterMembershipCommands {
             "    Set slot state.",
             "SAVECONFIG",
             "    Force saving cluster configuration on disk.",
+            "VOTERS [SET <node-id> [<node-id> ...]|FORCE <node-id> [<node-id> ...]|OWNERS]",
+            "    Return the nodes that vote, name them, or let the masters with slots vote again.",
             "LINKS",
             "    Return information about all network links between this node and its peers.",
             "    Output format is an array where each array element is a map containing attributes of a link");

@@ -2,11 +2,13 @@ package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.Duplicate;
+import io.granary.gossip.Electorate;
 import io.granary.gossip.HandOvers;
 import io.granary.gossip.Hindrances;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.VotersView;
 import io.granary.node.client.WriteLease;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.BooleanSetting;
@@ -78,6 +80,7 @@ public final class ClusterProblems implements ProblemSource {
                             "ignores a second process at " + second.address() + ", which has the node ID of " + member.address())
                     .with(List.of(second.address())).fact("id", second.id().hex())));
         }
+        voters(report, view, hindrances);
         cluster.guard().report(report);
         handOvers(report, view);
         if (view.myself().isPrimary()) {
@@ -85,27 +88,45 @@ public final class ClusterProblems implements ProblemSource {
         }
     }
 
+    private static void voters(ProblemReport report, ClusterView view, Hindrances hindrances) {
+        for (NodeId id : view.voters().list().target()) {
+            if (view.node(id) == null) {
+                report.ifLasting().add(Problem.of(ProblemCode.VOTER_LOST, Effect.AT_RISK, "counts the voter " + id + ", which is no member")
+                        .fact("id", id.hex()));
+            }
+        }
+        List<String> awaited = addresses(known(view, hindrances.delayingVoters().stream()));
+        if (!awaited.isEmpty()) {
+            report.add(Problem.of(ProblemCode.VOTERS_CHANGING, Effect.AT_RISK,
+                    "needs a majority of two lists of voters, because their change waits for " + String.join(" and ", awaited))
+                    .with(awaited));
+        }
+    }
+
     /** The first reason for which this node doubts that its slots are still its own. */
     private void ownSlots(ProblemReport report, ClusterView view, Hindrances hindrances) {
-        List<String> silent = addresses(view.nodes().stream().filter(node -> isSilent(node) && !view.ownedBy(node).isEmpty()));
-        int reachable = view.size() - silent.size();
-        if (reachable <= view.size() / 2) {
+        VotersView voters = view.voters();
+        String noun = voters.list().isNamed() ? "voters" : "primaries";
+        Electorate<NodeId> lost = voters.electorates().stream().filter(each -> !each.isMajority(view::reaches)).findFirst().orElse(null);
+        if (lost != null) {
+            List<String> silent = addresses(view.nodes().stream().filter(node -> isSilent(node) && lost.members().contains(node.id())));
             // a primary that waits for its replica counts as failed, but still renews the leases of the others
             report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(lease.leads() && !lease.isMissed()),
-                    "serves no client, because it reaches only " + reachable + " of " + view.size() + " primaries").with(silent));
+                    "serves no client, because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
+                    .with(silent));
         }
         if (hindrances.behind()) {
             report.addForOwnSlots(awaiting(known(view, hindrances.awaited().stream()).toList()));
-        } else if (reachable > view.size() / 2 && hindrances.confirming()) {
+        } else if (lost == null && hindrances.confirming()) {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
-                    "serves no client before a majority of the primaries has confirmed its slots"));
+                    "serves no client before a majority of the " + noun + " has confirmed its slots"));
         } else if (view.ok() && lease.leads() && (hindrances.contested() || lease.isMissed())) {
             // the contest ends when the other nodes of the shard say that they have not won
             Stream<NodeView> awaited = view.nodes().stream().filter(node -> isSilent(node)
-                    && (!view.ownedBy(node).isEmpty() || hindrances.contested() && node.shard().equals(view.myself().shard())));
+                    && (voters.ids().contains(node.id()) || hindrances.contested() && node.shard().equals(view.myself().shard())));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
                     "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
-                            : "a majority of the primaries does not renew its write lease")).with(addresses(awaited)));
+                            : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));
         }
     }
 

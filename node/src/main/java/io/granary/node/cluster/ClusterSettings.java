@@ -60,7 +60,8 @@ final class ClusterSettings {
                 replicas(),
                 new ClientAddress(text("cluster-announce-client-ipv4"), text("cluster-announce-client-ipv6"),
                         (int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),
-                configuration.promise() != Promise.OFF);
+                configuration.promise() != Promise.OFF,
+                flag("cluster-witness"));
     }
 
     private ReplicaSettings replicas() {

@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.cluster.Succession.Candidate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
@@ -22,7 +23,7 @@ import java.util.function.Supplier;
  * <p>The disk may recover at any moment, so only a replica without an objection takes over ({@link ReplicaFitness}). For this judgement,
  * each node remembers the longest recent stall of its own disk. The pause between two attempts doubles until the node forgets its stalls.
  *
- * <p>A planned failover needs no disk on the old primary, if the other primaries are a majority. It does need the event loops, and one of
+ * <p>A planned failover needs no disk on the old primary, if the other voters are a majority. It does need the event loops, and one of
  * them may hang in a write to the append-only file. Then the bus stands still for a while, too. To the other nodes this is a paused
  * process, which they replace by the usual election.
  */
@@ -31,8 +32,6 @@ public final class DiskWatch implements AutoCloseable {
     /** From this time on, a disk counts as stalled. It is as long as {@code appendfsync everysec} lets writes go on beside an fsync. */
     public static final long STALLED_MS = 2000;
 
-    /** With fewer primaries, an election needs the vote of this one, and a vote has to be saved. */
-    private static final int PRIMARIES_LEAST = 3;
     private static final long POLL_MS = 100;
     private static final long BLOCKED_LOOP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** The others notice the silence after one and a half node timeouts at most, and then hold an election. */
@@ -133,7 +132,9 @@ public final class DiskWatch implements AutoCloseable {
     }
 
     private List<Candidate> successors() {
-        return !succession.leads() || cluster.view().size() < PRIMARIES_LEAST ? List.of()
+        // a vote of this node would have to be saved
+        ClusterView view = cluster.view();
+        return !succession.leads() || !view.voters().isMajority(id -> !id.equals(view.myself().id())) ? List.of()
                 : succession.candidates(waitMs()).stream().filter(each -> each.objection() == Objection.NONE).toList();
     }
 

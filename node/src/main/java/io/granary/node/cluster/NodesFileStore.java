@@ -107,6 +107,10 @@ final class NodesFileStore {
         return switch (NodesFile.load(current, current == null ? null : read(file.copy()))) {
             case NodesFile.Absent _ -> Gossip.fresh(NodeId.random(random), settings, random);
             case NodesFile.Loaded loaded -> {
+                if (settings.witness() && loaded.file().hasPartInData()) {
+                    throw new IOException("cluster-witness yes needs a node without slots and without a primary, but " + file()
+                            + " has them. Remove the node from its cluster first, or start it with an empty folder");
+                }
                 if (loaded.warning() != null) {
                     log.warning("The cluster configuration file " + file() + " is damaged, its copy is used: "
                             + loaded.warning());

@@ -312,7 +312,7 @@ final class SetSlotCommand implements AutoCloseable {
         };
     }
 
-    private static void answer(BlockedClient client, Output.Answer answer) {
+    static void answer(BlockedClient client, Output.Answer answer) {
         client.answer(reply -> {
             if (answer.error() == null) {
                 reply.status(Objects.requireNonNull(answer.text()));

@@ -63,10 +63,13 @@ final class ClusterDirectives {
                             + "value on all nodes.", "no", "majority", "zones").effective(),
             flag("cluster-replica-exclusion", false,
                     "With `cluster-write-quorum`, a primary goes on without a replica that it cannot reach, once a majority of the "
-                            + "primaries agrees. The shard may then have only one copy of new writes (Granary).").effective(),
+                            + "voters agrees. The shard may then have only one copy of new writes (Granary).").effective(),
             flag("cluster-linearizable-reads", false,
                     "A read at this node, while it is a primary, shows every acknowledged write, and nothing that a failover can take "
                             + "back. It needs `cluster-write-quorum`. Set it on every node (Granary).").effective().ofNode(),
+            flag("cluster-witness", false,
+                    "The node takes no slots and replicates no primary, so it needs little memory. It votes once `granary voters` has "
+                            + "named it (Granary).").effective().fixed(),
             of("cluster-preferred-zone", FreeText.optional(TextRule.ZONE), "",
                     "The availability zone in which primaries should run. Of the replicas with the newest data, one in this zone takes "
                             + "over.").effective(),

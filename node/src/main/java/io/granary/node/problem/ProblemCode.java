@@ -31,7 +31,7 @@ public enum ProblemCode {
 
     /** No slot has an owner. */
     NO_CLUSTER("Create a cluster, or add the node to one"),
-    /** The nodes of the problem are the primaries that do not answer. */
+    /** The nodes of the problem are the voters that do not answer. */
     NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, "
             + "granary fix --fix-with-unreachable-primaries gives up the writes that only they have"),
     /**
@@ -71,6 +71,11 @@ public enum ProblemCode {
     BUS_SECRET("Give all nodes the same cluster-bus-secret"),
     /** The node of the problem does not answer on the bus. Its fact is {@code id}. */
     NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
+    /** A named voter is no member any more, but still counts for the size of a majority. Its fact is {@code id}. */
+    VOTER_LOST("Name another voter in its place with granary voters"),
+    /** The nodes of the problem are those for which a change of the voters waits. */
+    VOTERS_CHANGING("Start the nodes, or repair the network. If they are lost for good, remove them from the cluster. If they are most "
+            + "voters of a list, granary voters --force gives up the writes that only they have"),
     /** A standalone server is not served, although its slot is. Its fact {@code server} counts from 1. */
     STANDALONE_UNSERVED("Finish or revert the move of the server's slot"),
 
