@@ -1,6 +1,8 @@
 package io.granary.node.features.following.link;
 
+import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import java.util.BitSet;
 
 /**
  * A place up to which the owners have all steps.
@@ -17,8 +19,12 @@ public record Checkpoint(Place place, long[] copyNumbers, long[] previous, long 
         return new Checkpoint(place, numbers, previous, timeNanos);
     }
 
-    /** The slots that the link has at this place. */
+    /** The slots that the link has at this place. A link with little load asks after each write, so the loop has no calls. */
     public SlotSet slots() {
-        return SlotSet.ALL.filter(slot -> copyNumbers[slot] != 0);
+        long[] words = new long[Slot.COUNT / Long.SIZE];
+        for (int slot = 0; slot < Slot.COUNT; slot++) {
+            words[slot >> 6] |= copyNumbers[slot] != 0 ? 1L << slot : 0;
+        }
+        return SlotSet.of(BitSet.valueOf(words));
     }
 }
