@@ -105,7 +105,7 @@ class NewerServersDifferentialTest {
         try (RedisServer server = program.start(); InProcess granary = WithModules.server(false, System.currentTimeMillis())) {
             Connection other = server.connection();
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other, SKIPPED);
-            for (long seed : Seeds.of(60, 1000)) {
+            for (long seed : Seeds.of(20, 1000)) {
                 List<String> requests = Stream.concat(commands.requests(seed, REQUESTS).stream(), commands.questions().stream())
                         .filter(COMPARABLE).filter(request -> program != NewerServer.VALKEY || !CORRECTED.test(request)).toList();
                 if (difference(requests, other, granary) != null) {

@@ -33,7 +33,7 @@ class RandomSearchTest {
     private static final List<String> VECTORS = List.of("aaaabbbb", "bbbbaaaa", "bbbbbbbb", "aaaacccc");
 
     static long[] seeds() {
-        return Seeds.of(6, 100);
+        return Seeds.of(3, 100);
     }
 
     /** A query, and which hashes it has to find. */

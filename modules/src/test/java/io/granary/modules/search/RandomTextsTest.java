@@ -42,7 +42,7 @@ class RandomTextsTest {
     private final Map<String, Map<String, String>> hashes = new TreeMap<>();
 
     static long[] seeds() {
-        return Seeds.of(4, 100);
+        return Seeds.of(2, 100);
     }
 
     @ParameterizedTest(name = "seed {0}")

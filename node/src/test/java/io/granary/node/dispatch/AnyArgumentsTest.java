@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Tier;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,9 +21,10 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Every command returns a reply, whatever its arguments are. No bug closes a connection, and a refused command has changed no data.
  */
 @Tag("system")
+@Tag("seeded")
 class AnyArgumentsTest {
 
-    private static final int REQUESTS = 4_000;
+    private static final int REQUESTS = Tier.size(1_500, 4_000);
     private static final long UNBLOCK_NANOS = 100_000_000;
 
     /** Commands that block, that end or silence a connection, that stop the node, or that write in the background. */

@@ -3,6 +3,7 @@ package io.granary.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.tier.Tier;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ class RdbStreamTest {
 
     private static final int KEYS = 4000;
     private static final int WRITERS = 2;
-    private static final int SEEDS = 6;
+    private static final int SEEDS = Tier.size(2, 6);
 
     /**
      * Writes all its keys in rounds, and stores the number of the round in each value. So at any moment, the later keys are at most one
@@ -50,6 +51,7 @@ class RdbStreamTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("system")
+    @Tag("seeded")
     void itIsOfOneMoment(boolean clustered) throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.keyspace.KeyState;
+import io.granary.slots.tier.Tier;
 import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -36,9 +37,10 @@ class ShadowLoadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("system")
+    @Tag("seeded")
     void theNewDataTakesThePlaceOfTheOld(boolean clustered) throws IOException {
         try (Data source = new Data(clustered); Data data = new Data(clustered)) {
-            for (long seed = 1; seed <= 5; seed++) {
+            for (long seed = 1; seed <= Tier.size(2, 5); seed++) {
                 fill(source, seed, 5000);
                 fill(data, seed + 100, 3000);
                 LoadedRdb loaded = data.load(source.rdb());

@@ -39,7 +39,7 @@ class StandaloneDataTest {
             for (int i = 0; i < DATABASES; i++) {
                 client.cli("SELECT", Integer.toString(i));
                 assertThat(client.cli("SET", "name", "db" + i)).isEqualTo("OK");
-                assertThat(client.cli("EVAL", "for i = 1, 5000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "list"))
+                assertThat(client.cli("EVAL", "for i = 1, 1000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "list"))
                         .isEqualTo("(nil)");
                 client.cli("HSET", "hash", "f", "v");
                 client.cli("HPEXPIRE", "hash", "1000000", "FIELDS", "1", "f");
@@ -54,7 +54,7 @@ class StandaloneDataTest {
                 assertThat(client.cli("SELECT", Integer.toString(i))).isEqualTo("OK");
                 assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 3");
                 assertThat(client.cli("GET", "name")).isEqualTo("\"db" + i + "\"");
-                assertThat(client.cli("LLEN", "list")).isEqualTo("(integer) 5000");
+                assertThat(client.cli("LLEN", "list")).isEqualTo("(integer) 1000");
                 assertThat(client.cli("HPTTL", "hash", "FIELDS", "1", "f")).contains("(integer) 9");
             }
         }

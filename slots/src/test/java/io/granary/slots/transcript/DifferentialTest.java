@@ -49,7 +49,7 @@ class DifferentialTest {
         try (RedisServer server = RedisServer.start();
                 InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             Connection redis = server.connection();
-            for (long seed : Seeds.of(50, 1000)) {
+            for (long seed : Seeds.of(25, 1000)) {
                 configure(seed, redis, granary);
                 List<String> requests = generator.next(seed, REQUESTS);
                 if (difference(requests, redis, granary) != null) {

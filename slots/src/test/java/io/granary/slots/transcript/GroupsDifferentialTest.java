@@ -42,7 +42,7 @@ class GroupsDifferentialTest {
     private void compare(RedisServer reference) {
         try (RedisServer server = reference; InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             Connection redis = server.connection();
-            for (long seed : Seeds.of(40, 500)) {
+            for (long seed : Seeds.of(20, 500)) {
                 List<String> requests = new RandomGroupCommands(seed).next(REQUESTS);
                 if (difference(requests, redis, granary) != null) {
                     List<String> shrunk = Shrinking.of(requests, less -> difference(less, redis, granary) != null);

@@ -74,8 +74,9 @@ public final class SampleValues {
     public static void fillTypesOfRedis8(Connection connection, String prefix) {
         connection.ask("CONFIG", "SET", "bitmap-default-roaring", "yes");
         send(connection, prefix, requests("/sample-values-redis-8.txt"));
-        connection.askAll(IntStream.range(0, LARGE).mapToObj(i -> CommandLine.split(
-                "BITFIELD %sbitmap:large SET u63 %d %d".formatted(prefix, i * 400, i * 0x5DEECE66DL))).toList());
+        // each request packs a whole container again, so a few requests set many bits
+        connection.askAll(IntStream.range(0, LARGE / 8).mapToObj(i -> CommandLine.split(
+                "BITFIELD %sbitmap:large SET u63 %d %d".formatted(prefix, i * 800, i * 0x9E3779B97F4A7C15L >>> 1))).toList());
         connection.ask("PEXPIREAT", prefix + "bitmap:large", "32503680000000");
         connection.ask("CONFIG", "SET", "bitmap-default-roaring", "no");
         connection.askAll(IntStream.range(0, LARGE).mapToObj(i -> CommandLine.split(

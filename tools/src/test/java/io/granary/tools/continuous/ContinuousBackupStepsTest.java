@@ -27,6 +27,7 @@ class ContinuousBackupStepsTest {
 
     /** If no fault of the cluster stops them, slots change their owner much more often. */
     @Simulated
+    @Tag("soak")
     void aBackupOutlivesPlannedChanges() throws IOException {
         play(Course.PLANNED);
     }

@@ -205,6 +205,7 @@ class ComposeTest {
     /** The container has the size that {@code setup.md} gives for its {@code maxmemory}. The kernel would kill a larger process. */
     @Test
     @Order(4)
+    @Tag("soak")
     void aCacheWhoseValuesGrowAndThatIsFlushedStaysInItsContainer() {
         long limit = CACHE_BYTES * 5 / 2 + (128L << 20);
         int port = NodePorts.next();

@@ -64,6 +64,7 @@ class FollowTest {
 
     @EachOldServer
     @Tag("seeded")
+    @Tag("soak")
     void noWriteIsLostOrDoneTwiceWhileBothSidesFail(OldServer program) throws IOException {
         try (Move move = move(program, 0, true, 5000, 4 * PACE_NANOS)) {
             move.follow();

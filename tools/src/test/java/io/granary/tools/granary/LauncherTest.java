@@ -17,6 +17,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -46,7 +47,8 @@ class LauncherTest {
     private static final int TIMEOUT_MS = 60_000;
     private static final String KEY_OF_SLOT_0 = "06S";
 
-    private static final Map<String, String> ENVIRONMENT = Map.of("JAVA25_HOME", System.getProperty("java.home"), "GRANARY_NO_BUILD", "1");
+    private static final Map<String, String> ENVIRONMENT =
+            Map.of("JAVA25_HOME", System.getProperty("java.home"), "GRANARY_NO_BUILD", "1", "JAVA_OPTS", TestLauncher.SHORT_LIFE);
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
 
     private Path folder;

@@ -98,6 +98,7 @@ class AlertsTest {
     }
 
     @Simulated
+    @Tag("soak")
     void plannedWorkRaisesNoAlertWithThePromise() throws Exception {
         plannedWork("planned-work-with-promise", "--cluster-promise", "on");
     }

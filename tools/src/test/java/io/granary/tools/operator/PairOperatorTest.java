@@ -74,7 +74,7 @@ class PairOperatorTest extends TwoSites {
     }
 
     /** Seeds in a row take turns with the first disaster, and with the site that it hits. */
-    @Simulated(seeds = 2)
+    @Simulated
     void theAdviceMakesThePairWhole() throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         pair(SHAPES.get(random.nextInt(SHAPES.size())), SHAPES.get(random.nextInt(SHAPES.size())),

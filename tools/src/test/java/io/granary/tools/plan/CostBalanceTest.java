@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
+import io.granary.slots.tier.Tier;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class CostBalanceTest {
 
     private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
-    private static final int RUNS = 100;
+    private static final int RUNS = Tier.size(15, 100);
 
     private static SlotCosts costs(IntToLongFunction each) {
         return SlotCosts.of(IntStream.range(0, Slot.COUNT).mapToLong(each).toArray());

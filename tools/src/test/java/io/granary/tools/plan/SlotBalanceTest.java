@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
+import io.granary.slots.tier.Tier;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class SlotBalanceTest {
 
     private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
-    private static final int RUNS = 300;
+    private static final int RUNS = Tier.size(40, 300);
 
     private static final List<Holder> THREE_FULL_THREE_EMPTY = List.of(
             of("a", 1, new SlotRange(0, 5460)), of("b", 1, new SlotRange(5461, 10922)),

@@ -61,6 +61,7 @@ class EveryWriteTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void atTheStandalonePort() throws IOException {
         sendAll(true);
         assertThat(uncovered()).as("the commands that need a request in further-writes.txt").containsExactly("cluster|flushslot");

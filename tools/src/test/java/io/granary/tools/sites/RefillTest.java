@@ -99,7 +99,7 @@ class RefillTest extends TwoSites {
     /** The queue is in the second database, so its new value comes after all new keys. */
     private void pairWithLongQueue(Shape active, String backlog) {
         start(active, new Shape(1, 0), "--save", "", "--repl-backlog-size", backlog, "--cluster-databases", "2",
-                "--notify-keyspace-events", "Kg");
+                "--notify-keyspace-events", "Kg", "--rdbcompression", "no");
         IntStream.range(0, 160).forEach(_ -> inSecondDatabase(eu, "RPUSH", "{b}queue", PAGE));
         pair();
         assertThat(us.ask("CONFIG", "SET", "maxmemory", "20mb")).isEqualTo("OK");
@@ -128,6 +128,7 @@ class RefillTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void theCopyOfAMovedSlotEndsIfNewKeysNeedTheRoomOfAValueThatHasShrunk() {
         pairWithLongQueue(new Shape(2, 0), "64mb");
         eu.moveSlot(SLOT, eu.owner(Slot.COUNT - 1));

@@ -103,7 +103,7 @@ class SlowLineTest extends TwoSites {
     void duringASlowNewCopyTheOldOneServesReadsAndTheStandbyNamesTheBacklogThatItNeeds() {
         // the copy takes several times the timeout
         pair("--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 256kb 0 0", "--repl-timeout", "5",
-                "--repl-ping-replica-period", "1");
+                "--repl-ping-replica-period", "1", "--rdbcompression", "no");
         // the estimate needs answers to INFO, which wait in the queue of the line
         beginNewCopy(32, 200 * KB);
         write(6, 30 * KB);
@@ -113,6 +113,8 @@ class SlowLineTest extends TwoSites {
         assertThat(us.granary("check", us.address()).out()).containsPattern("CONFIG SET repl-backlog-size \\d+mb");
         eu.ask(eu.runner(), "CONFIG", "SET", "repl-backlog-size", "4mb");
         write(10, 30 * KB);
+        // each comparison digests all values
+        soon(() -> assertThat(us.ask("EXISTS", "key:0")).isEqualTo("1"));
         awaitEqualSites();
         assertThat(eu.sum("stats", "sync_full")).isEqualTo(2);
     }

@@ -23,7 +23,7 @@ final class CollectionLoad implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 2000;
     private static final long RETRY_NANOS = 5_000_000;
     /** Clients without a pause take both cores from nodes that start, so only soak has them. */
-    private static final long PACE_NANOS = Tier.size(2_000_000, 0);
+    private static final long PACE_NANOS = Tier.size(10_000_000, 0);
     private static final int JOIN_MS = 20_000;
 
     /** What a node may answer while a shard changes its primary or a slot its owner. */

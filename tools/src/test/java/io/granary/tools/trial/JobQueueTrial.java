@@ -18,6 +18,7 @@ final class JobQueueTrial {
     private static final int PATIENCE_SECONDS = 30;
     private static final int CLIENT_PATIENCE_MS = 15_000;
     private static final int JOBS = 50;
+    private static final long PACE_NANOS = 5_000_000;
 
     private final TrialCluster cluster;
     private final List<Address> addresses = new ArrayList<>();
@@ -54,7 +55,7 @@ final class JobQueueTrial {
         for (TrialNode node : cluster.nodes()) {
             open(node);
         }
-        try (StandaloneJobs jobs = StandaloneJobs.start(addresses)) {
+        try (StandaloneJobs jobs = StandaloneJobs.start(addresses, PACE_NANOS)) {
             try {
                 kill(times, jobs);
             } catch (IOException | AssertionError failure) {

@@ -63,6 +63,7 @@ class MoveStoriesTest extends ThreeShards {
     }
 
     @Test
+    @Tag("soak")
     void theTargetDiesInTheMiddleOfAMove() throws IOException {
         killNode(Side.TARGET, "50");
     }

@@ -29,7 +29,6 @@ final class StandaloneJobs implements AutoCloseable {
     private static final int WORKERS = 6;
     private static final int DATABASE = 2;
     private static final int REPLY_MS_MAX = 30_000;
-    private static final long PACE_NANOS = 5_000_000;
     private static final long AGAIN_NANOS = 10_000_000;
     private static final int END_SECONDS = 30;
 
@@ -57,12 +56,12 @@ final class StandaloneJobs implements AutoCloseable {
         this.addresses = addresses;
     }
 
-    /** Starts the clients. Each begins at another address. */
-    static StandaloneJobs start(List<Address> addresses) {
+    /** Starts the clients. Each begins at another address. A producer pauses for so long after each job. */
+    static StandaloneJobs start(List<Address> addresses, long paceNanos) {
         StandaloneJobs jobs = new StandaloneJobs(addresses);
         for (int i = 0; i < PRODUCERS; i++) {
             int number = i;
-            jobs.producers.add(Thread.ofPlatform().daemon().start(() -> jobs.add(number)));
+            jobs.producers.add(Thread.ofPlatform().daemon().start(() -> jobs.add(number, paceNanos)));
         }
         for (int i = 0; i < WORKERS; i++) {
             int number = i;
@@ -150,7 +149,7 @@ final class StandaloneJobs implements AutoCloseable {
         kills = kills + 1;
     }
 
-    private void add(int number) {
+    private void add(int number, long paceNanos) {
         try (Client client = new Client("producer " + number, number)) {
             for (int i = 0; adds; i++) {
                 String job = number + "-" + i;
@@ -159,7 +158,7 @@ final class StandaloneJobs implements AutoCloseable {
                     added.add(job);
                 }
                 note(job, acknowledged ? "added" : "perhaps added");
-                LockSupport.parkNanos(PACE_NANOS);
+                LockSupport.parkNanos(paceNanos);
             }
         }
     }

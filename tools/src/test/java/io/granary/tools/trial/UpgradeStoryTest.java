@@ -35,6 +35,7 @@ class UpgradeStoryTest extends ClusterStories {
     private static final int EXCHANGING_SHARDS = Tier.size(1, NODES / 2);
     private static final int CLIENTS = 2;
     private static final int JOBS = 50;
+    private static final long PACE_NANOS = Tier.size(40_000_000, 5_000_000);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TAG = "{samples}";
     private static final int SLOT_OF_SAMPLES = Slot.of(TAG.getBytes(StandardCharsets.US_ASCII));
@@ -64,7 +65,7 @@ class UpgradeStoryTest extends ClusterStories {
         Map<String, String> samples = samplesOf(owners.of(SLOT_OF_SAMPLES));
         assertThat(samples).isNotEmpty();
         try (CollectionLoad load = CollectionLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), CLIENTS, seed);
-                StandaloneJobs jobs = StandaloneJobs.start(List.of(server))) {
+                StandaloneJobs jobs = StandaloneJobs.start(List.of(server), PACE_NANOS)) {
             List<TrialNode> formers = cluster.primaries();
             for (TrialNode former : formers) {
                 TrialNode replica = cluster.replicaOf(former);

@@ -8,6 +8,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import io.granary.slots.tier.Programs;
+import io.granary.slots.tier.Tier;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
@@ -33,7 +34,7 @@ class UpgradeVerbTest extends ClusterStories {
     private static final int NODE_TIMEOUT_MS = 15_000;
     private static final int CLIENTS = 2;
     private static final int KEYS = 50;
-    private static final long PACE_NS = 1_000_000;
+    private static final long PACE_NS = Tier.size(10_000_000, 1_000_000);
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
     /** The last release is built from an archive of its sources, which names no commit. */

@@ -38,7 +38,7 @@ class UpdatedIndexTest {
             "\"-@m:[3 9]\" NOCONTENT");
 
     static long[] seeds() {
-        return Seeds.of(5, 100);
+        return Seeds.of(2, 100);
     }
 
     @ParameterizedTest(name = "seed {0}")

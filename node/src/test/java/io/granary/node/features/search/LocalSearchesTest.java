@@ -88,7 +88,7 @@ class LocalSearchesTest {
     void onlySearchesWaitForANewIndex() {
         try (InProcess server = WithModules.server(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), Clock.SYSTEM)) {
             for (int i = 0; i < 200_000; i++) {
-                server.ask("HSET book:" + i + " title \"the old stone bridge " + i + "\"");
+                server.prepare("HSET book:" + i + " title \"the old stone bridge " + i + "\"");
             }
             searches.define(indexes("books"));
             CompletableFuture<String> search = begin(searches, "FT.SEARCH", "books", "*");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Tier;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -67,6 +68,7 @@ class LongSearchTest {
     }
 
     @Test
+    @Tag("seeded")
     void aSearchInStepsMissesNoDocumentThatChangesMeanwhile() throws Exception {
         String vector = "a".repeat(16 * Float.BYTES);
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {
@@ -85,7 +87,7 @@ class LongSearchTest {
             for (String query : List.of(
                     "words", "wor* -nothing", "\"words 7\" | %word%", "(old | new) word", "@v:[VECTOR_RANGE 1 $v]",
                     "words @v:[VECTOR_RANGE 1 $v]")) {
-                for (int i = 0; i < 5; i++) {
+                for (int i = 0; i < Tier.size(1, 5); i++) {
                     assertThat(client.ask("FT.SEARCH", "words", query, "LIMIT", "0", "1", "NOCONTENT", "DIALECT", "2", "PARAMS", "2",
                             "v", vector)
                                     .items().getFirst().text())

@@ -9,6 +9,7 @@ import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.SampleValues;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -334,9 +335,10 @@ class FlushUndoTest {
 
     /** The node is still counting the deleted keys when the undo begins. */
     @Test
+    @Tag("seeded")
     void anUndoAtOnceBringsAllKeysBack() {
         try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
-            for (int i = 0; i < 3; i++) {
+            for (int i = 0; i < Tier.size(1, 3); i++) {
                 client.ask("DEBUG", "POPULATE", "200000", "key", "10");
                 client.ask("FLUSHALL");
                 assertThat(undo(client)).isEqualTo(200_000);

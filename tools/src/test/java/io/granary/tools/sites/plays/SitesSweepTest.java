@@ -104,6 +104,7 @@ class SitesSweepTest extends PairPlay {
 
     /** A node has left the standby before. It must confirm no epoch to the old site. */
     @Swept(sample = SAMPLE)
+    @Tag("soak")
     void takeOver() throws IOException, InterruptedException {
         begin(false);
         Leavers.remove(us, applicationsOf(us), us.servers().getLast(), false);
