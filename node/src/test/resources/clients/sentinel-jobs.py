@@ -1,4 +1,7 @@
-"""sentinel-jobs.py redis-py|celery PORT,PORT,...: adds jobs to the list with the client's name, at the server that the Sentinels name."""
+"""sentinel-jobs.py redis-py|celery PORT,PORT,...: adds jobs to the list with the client's name, at the server that the Sentinels name.
+
+sentinel-jobs.py replica PORT,PORT,...: redis-py reads `key` at a replica.
+"""
 import os
 import queue
 import sys
@@ -32,6 +35,21 @@ def redis_py():
     repeat(lambda job: server.rpush("redis-py", job))
 
 
+def replica():
+    from redis.sentinel import Sentinel
+
+    server = Sentinel([("127.0.0.1", port) for port in ports], socket_timeout=2).slave_for("mymaster")
+
+    def unit(_):
+        if server.role()[0] != b"slave":
+            # while the list of replicas is empty, redis-py connects to the primary, and stays there
+            server.connection_pool.disconnect()
+            raise RuntimeError("no replica")
+        assert server.get("key") == b"value"
+
+    repeat(unit)
+
+
 def celery():
     """A worker in this process also runs a job in each unit."""
     from celery import Celery
@@ -55,4 +73,4 @@ def celery():
 
 
 threading.Thread(target=end_with_input).start()
-{"redis-py": redis_py, "celery": celery}[sys.argv[1]]()
+{"redis-py": redis_py, "replica": replica, "celery": celery}[sys.argv[1]]()

@@ -234,6 +234,18 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
         database(StandaloneDatabases.firstOfServer(number));
     }
 
+    /** From now on, the client reads this node's copy of a standalone server. */
+    public final void useStandaloneReplica(int number) {
+        readOnly(true);
+        useStandaloneServer(number);
+        guarded |= CommandFlag.WRITE.bit() | CommandFlag.PUBSUB.bit();
+    }
+
+    /** Whether the client has come to {@code standalone-replica-port}. It never continues at another node. */
+    public final boolean atStandaloneReplica() {
+        return standalone() && readOnly;
+    }
+
     /** The flags of commands that need all checks, although the client is plain. */
     public final long guarded() {
         return guarded;
@@ -265,9 +277,12 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
         return readOnly;
     }
 
+    /** Has no effect on the client of a standalone server, whose port decides where it reads. */
     public final void readOnly(boolean on) {
-        readOnly = on;
-        profile.readOnly(on);
+        if (!standalone()) {
+            readOnly = on;
+            profile.readOnly(on);
+        }
     }
 
     /** Whether a replica may answer the client with the address of its primary: CLIENT CAPA. From any thread. */

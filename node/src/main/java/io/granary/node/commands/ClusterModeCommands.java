@@ -36,9 +36,9 @@ public final class ClusterModeCommands {
         call.reply().ok();
     }
 
-    /** As in Valkey, this needs no cluster. It has no effect at a standalone port, because no replica serves its clients. */
+    /** As in Valkey, this needs no cluster. */
     private static void readOnly(NodeCall call, boolean on) {
-        call.session().readOnly(on && !call.session().standalone());
+        call.session().readOnly(on);
         call.reply().ok();
     }
 

@@ -22,6 +22,11 @@ final class NetworkDirectives {
                     "In a cluster, the TCP port of a server without cluster mode: one address for applications that cannot use a "
                             + "cluster. Further ports give further servers. The same on all nodes; 0 for none.").effective().ofNode(),
             of("standalone-tls-port", new StandalonePorts(), "0", "As `standalone-port`, for encrypted connections.").effective().ofNode(),
+            of("standalone-replica-port", new StandalonePorts(), "0",
+                    "For each server of `standalone-port`, the TCP port at which a replica of its owner serves reads. `SENTINEL REPLICAS` "
+                            + "names it; 0 for none.").effective().ofNode(),
+            of("standalone-replica-tls-port", new StandalonePorts(), "0", "As `standalone-replica-port`, for encrypted connections.")
+                    .effective().ofNode(),
             flag("standalone-port-shared", false,
                     "Lets the nodes of a cluster on one machine listen on the same `standalone-port`. The system then "
                             + "distributes the clients.").fixed().effective(),

@@ -60,6 +60,9 @@ final class Admission {
     /** The error for a replica that reads or writes data. A replica gets no reply, and no other node would learn of its change. */
     private static final CommandException REPLICA = Errors.err("Replica can't interact with the keyspace");
 
+    /** Messages are not in the replication log, so a subscriber at a replica would wait for ever. */
+    private static final CommandException NO_CHANNELS = Errors.err("a replica of a standalone server has no channels; use the master");
+
     /** After this time, a write tries again to remove keys of busy slots. */
     private static final long STALL_NANOS = 5_000_000;
 
@@ -166,7 +169,7 @@ final class Admission {
     /** Whether this node serves the slot of a unit without further checks, as its owner or as a replica that is read. */
     static boolean isClearlyHere(ClientSession session, Unit unit, ClusterView view) {
         return Router.runsHere(view, unit.slot())
-                || session.readOnly() && !session.standalone() && !unit.has(CommandFlag.WRITE) && Router.readsHere(view, unit.slot());
+                || session.readOnly() && !unit.has(CommandFlag.WRITE) && Router.readsHere(view, unit.slot());
     }
 
     /** The decision on a request that nothing restricts. */
@@ -344,8 +347,11 @@ final class Admission {
                         + " restart the server.");
     }
 
-    /** Refuses commands that would affect the whole node to clients of the standalone server inside the cluster. */
+    /** Refuses to the clients of a standalone server what would affect the whole node, and at a replica what only the owner can do. */
     private static @Nullable CommandException reserved(ClientSession session, Command<NodeCall> command) {
+        if (session.atStandaloneReplica() && (command.is(CommandFlag.WRITE) || command.is(CommandFlag.PUBSUB))) {
+            return command.is(CommandFlag.WRITE) ? Errors.READ_ONLY : NO_CHANNELS;
+        }
         return !session.standalone() || !FOR_NODE.contains(command.fullName()) ? null
                 : Errors.err(command.fullName().toUpperCase(Locale.ROOT).replace('|', ' ')
                         + " would affect the whole node, so it is only allowed at the port of the cluster");
@@ -404,6 +410,10 @@ final class Admission {
 
     /** Returns the redirect, or null if this node serves the slot after all. */
     @Nullable CommandException elsewhere(ClientSession session, Unit unit, ClusterView view) {
+        if (session.atStandaloneReplica()) {
+            // as a replica of Redis, it also answers while no primary does
+            return view.isOfMyShard(unit.slot()) ? null : WriteLease.REFUSAL;
+        }
         if (session.standalone()) {
             // A tool that moves the slot key by key does not see the keys of this server. A write would be lost with the slot.
             boolean here = view.ok() && view.isMine(unit.slot()) && view.migratingTo(unit.slot()) == null;

@@ -48,12 +48,13 @@ final class Refusals {
      */
     boolean reject(Caller caller, Unit unit, CommandException reason, boolean redirected) {
         forgetPreparation(caller);
-        if (reason == Errors.READ_ONLY && (isForCluster(caller, unit) || isForPrimary(caller, unit))) {
+        boolean wantsReplica = caller instanceof ClientSession reader && reader.atStandaloneReplica();
+        if (reason == Errors.READ_ONLY && !wantsReplica && (isForCluster(caller, unit) || isForPrimary(caller, unit))) {
             return true;
         }
         unit.skip();
         if (caller.standalone() && caller instanceof ClientSession session
-                && (redirected || reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN)) {
+                && (redirected || !wantsReplica && (reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN))) {
             session.leave();
             return false;
         }

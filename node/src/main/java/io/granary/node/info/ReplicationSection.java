@@ -75,9 +75,9 @@ public final class ReplicationSection implements InfoSection {
     }
 
     /** The fields that only a replica has, as genRedisInfoString in server.c of Redis 7.4. */
-    private static void ofReplica(InfoWriter out, ReplicaFigures figures) {
+    private void ofReplica(InfoWriter out, ReplicaFigures figures) {
         out.field("master_host", figures.primaryHost())
-                .field("master_port", figures.primaryPort())
+                .field("master_port", standalone ? 0 : figures.primaryPort())
                 .field("master_link_status", figures.linkUp() ? "up" : "down")
                 .field("master_last_io_seconds_ago", figures.silentSeconds())
                 .field("master_sync_in_progress", figures.sync() != null)

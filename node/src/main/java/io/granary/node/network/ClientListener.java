@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Accepts clients on the addresses of {@code bind}, at {@code port} and encrypted at {@code tls-port}, and on {@code unixsocket}, and
  * turns them into sessions. It hands the clients at {@code standalone-port} and {@code standalone-tls-port} to
- * {@link StandaloneClients}, because other nodes may serve them.
+ * {@link StandaloneClients}, because other nodes may serve them. It serves those at {@code standalone-replica-port} itself.
  */
 public final class ClientListener implements AutoCloseable {
 
@@ -104,19 +104,20 @@ public final class ClientListener implements AutoCloseable {
         keepAliveSeconds.onChange(this::applyKeepAlive);
         String refusal = "Unable to listen on this port. Check server logs.";
         LongSetting port = configuration.number("port");
-        open(port, List.of(new TcpPort(port::intValue, false, -1, new ArrayList<>())), refusal);
+        open(port, List.of(new TcpPort(port::intValue, false, -1, false, new ArrayList<>())), refusal);
         LongSetting tlsPort = configuration.number("tls-port");
-        open(tlsPort, List.of(new TcpPort(tlsPort::intValue, true, -1, new ArrayList<>())), refusal);
-        TextSetting standalonePort = configuration.text("standalone-port");
-        open(standalonePort, standalonePorts(standalonePort, false), refusal);
-        TextSetting standaloneTlsPort = configuration.text("standalone-tls-port");
-        open(standaloneTlsPort, standalonePorts(standaloneTlsPort, true), refusal);
+        open(tlsPort, List.of(new TcpPort(tlsPort::intValue, true, -1, false, new ArrayList<>())), refusal);
+        openStandalone(configuration.text("standalone-port"), false, false, refusal);
+        openStandalone(configuration.text("standalone-tls-port"), true, false, refusal);
+        openStandalone(configuration.text("standalone-replica-port"), false, true, refusal);
+        openStandalone(configuration.text("standalone-replica-tls-port"), true, true, refusal);
         bind.onChange(() -> listenAnew(ports, "Failed to bind to specified addresses."));
     }
 
-    private List<TcpPort> standalonePorts(TextSetting numbers, boolean secured) {
-        return IntStream.range(0, standalone.size())
-                .mapToObj(server -> new TcpPort(() -> StandalonePorts.of(numbers, server), secured, server, new ArrayList<>())).toList();
+    private void openStandalone(TextSetting numbers, boolean secured, boolean replica, String refusal) {
+        open(numbers, IntStream.range(0, standalone.size())
+                .mapToObj(server -> new TcpPort(() -> StandalonePorts.of(numbers, server), secured, server, replica, new ArrayList<>()))
+                .toList(), refusal);
     }
 
     /** Adds the ports that a setting names. */
@@ -134,8 +135,9 @@ public final class ClientListener implements AutoCloseable {
      * A port for clients, with one socket for each address.
      *
      * @param server the standalone server inside the cluster that its clients use; -1 for the node or its cluster
+     * @param replica whether its clients read this node's copy of that server
      */
-    private record TcpPort(IntSupplier number, boolean secured, int server, List<Channel> bound) {
+    private record TcpPort(IntSupplier number, boolean secured, int server, boolean replica, List<Channel> bound) {
 
         boolean standalone() {
             return server >= 0;
@@ -193,7 +195,8 @@ public final class ClientListener implements AutoCloseable {
     private void listen(TcpPort port) throws StartFailure {
         int number = port.number().getAsInt();
         if (number != 0 && port.standalone() && !clustered.value()) {
-            throw new StartFailure("standalone-port is for nodes of a cluster. Without cluster-enabled, applications use port.");
+            throw new StartFailure((port.replica() ? "standalone-replica-port" : "standalone-port")
+                    + " is for nodes of a cluster. Without cluster-enabled, applications use port.");
         }
         List<BindAddress> addresses = number == 0 ? List.of() : BindAddresses.of(bind.value());
         try {
@@ -216,8 +219,8 @@ public final class ClientListener implements AutoCloseable {
         try {
             // TCP_NODELAY is Netty's default; to set it here would cost each connection one more system call
             return Optional.of(acceptors.listen(
-                    bootstrap(port.secured(), port.server()).option(ChannelOption.SO_REUSEADDR, true),
-                    loops.transport().serverChannel(), wanted, port.standalone() && shared.value()));
+                    bootstrap(port.secured(), port.server(), port.replica()).option(ChannelOption.SO_REUSEADDR, true),
+                    loops.transport().serverChannel(), wanted, port.standalone() && !port.replica() && shared.value()));
         } catch (IOException refused) {
             RefusedAddress.skip(address, number, port.purpose(), refused, log);
             return Optional.empty();
@@ -268,7 +271,7 @@ public final class ClientListener implements AutoCloseable {
 
     private Channel listenUnix(Class<? extends ServerChannel> type, DomainSocketAddress address) throws StartFailure {
         try {
-            return acceptors.listen(bootstrap(false, -1), type, address, false);
+            return acceptors.listen(bootstrap(false, -1, false), type, address, false);
         } catch (IOException e) {
             throw new StartFailure("Failed opening Unix socket: bind: " + address.path() + ": " + StartFailure.reason(e));
         }
@@ -282,19 +285,24 @@ public final class ClientListener implements AutoCloseable {
         return PosixFilePermissions.fromString(text.toString());
     }
 
-    private ServerBootstrap bootstrap(boolean secured, int server) {
+    private ServerBootstrap bootstrap(boolean secured, int server, boolean replica) {
         return loops.transport().configure(server >= 0 ? acceptors.bootstrap(loops.standalone(server)) : acceptors.bootstrap())
                 .handler(new Acceptance(registry, id, log, server < 0 && !secured && loops.transport() == Transport.EPOLL))
                 .childOption(ChannelOption.ALLOCATOR, loops.allocator())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        accept(client, secured, server);
+                        accept(client, secured, server, replica);
                     }
                 });
     }
 
-    private void accept(Channel client, boolean secured, int server) {
+    private void accept(Channel client, boolean secured, int server, boolean replica) {
+        if (replica && !standalone.get(server).isReplicatedHere()) {
+            // After an error, clients would not try their next replica.
+            client.close();
+            return;
+        }
         keepAlive.accepted(client);
         boolean full = registry.full(passingOn());
         if (full && secured) {
@@ -309,7 +317,7 @@ public final class ClientListener implements AutoCloseable {
             client.pipeline().addLast(new RefusedConnection(FULL, 0));
         } else if (protectedMode.refuses(client)) {
             client.pipeline().addLast(protectedMode.refusal());
-        } else if (server >= 0) {
+        } else if (server >= 0 && !replica) {
             standalone.get(server).admit(client, secured);
         } else {
             boolean unix = client.remoteAddress() instanceof DomainSocketAddress;
@@ -318,7 +326,11 @@ public final class ClientListener implements AutoCloseable {
             profile.secured(secured);
             // A client may close its side after the last request, and then read the replies. TLS has no such state.
             client.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, !secured);
-            client.pipeline().addLast(loops.session(client, client.attr(id).get(), registry, profile));
+            ClientSession session = loops.session(client, client.attr(id).get(), registry, profile);
+            if (replica) {
+                session.useStandaloneReplica(server);
+            }
+            client.pipeline().addLast(session);
         }
     }
 

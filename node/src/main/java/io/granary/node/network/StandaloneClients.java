@@ -15,6 +15,9 @@ public interface StandaloneClients {
      */
     void admit(Channel client, boolean secured);
 
+    /** Whether this node is a replica of the server's owner. From any thread. */
+    boolean isReplicatedHere();
+
     /** Notes the user that a client's certificate names, before the client has a session. On the client's event loop. */
     void user(Channel client, String name);
 

@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.Caller;
+import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
@@ -220,6 +221,10 @@ final class ScriptCalls {
             throw denied;
         }
         admission.requireCommand(command, flags, readOnly, wrote, caller.standaloneServer());
+        if (command.is(CommandFlag.WRITE) && caller instanceof ClientSession session && session.atStandaloneReplica()) {
+            // also with replica-read-only no, because this node may become the owner
+            throw Errors.READ_ONLY;
+        }
     }
 
     /**

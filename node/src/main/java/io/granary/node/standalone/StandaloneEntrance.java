@@ -120,6 +120,11 @@ public final class StandaloneEntrance implements StandaloneClients {
         return servers.isHere(server);
     }
 
+    @Override
+    public boolean isReplicatedHere() {
+        return servers.isReplicatedHere(server);
+    }
+
     /** The other node that serves the server; null if there is none at present. */
     @Nullable NodeView owner() {
         return servers.owner(server);

@@ -54,6 +54,12 @@ public final class StandaloneServers {
         return now != null && now.ok() && now.isMine(slot) && !now.myself().is(NodeFlag.REPLICA) && now.migratingTo(slot) == null;
     }
 
+    /** Whether this node is a replica of a server's owner. */
+    boolean isReplicatedHere(int server) {
+        ClusterView now = view.get();
+        return now != null && now.myself().is(NodeFlag.REPLICA) && now.isOfMyShard(StandaloneDatabases.slotOfServer(server));
+    }
+
     /** Reports the servers that this node owns and does not serve, among the first ones, which have a port, and a lack of files. */
     public void report(ProblemReport report, int servers) {
         ClusterView now = view.get();
@@ -91,21 +97,26 @@ public final class StandaloneServers {
     }
 
     /**
-     * Lets the clients of the servers that this node does not serve any more continue at the new owners. From any thread.
+     * Lets the clients of the servers that this node does not serve any more continue at the new owners. Disconnects the readers of
+     * the servers that it does not replicate any more, so that they ask a Sentinel again. From any thread.
      */
     public void look() {
         for (int server = 0; server < StandaloneDatabases.SERVERS; server++) {
-            List<ClientSession> clients = isHere(server) ? List.of() : clients(server);
+            if (!isReplicatedHere(server)) {
+                clients(server, true).forEach(ClientSession::leave);
+            }
+            List<ClientSession> clients = isHere(server) ? List.of() : clients(server, false);
             if (!clients.isEmpty()) {
                 int left = server;
                 // All clients of a server have one event loop. None of them may run a request when the first has left: PUBLISH would miss
                 // it.
-                clients.getFirst().channel().eventLoop().execute(() -> clients(left).forEach(ClientSession::leave));
+                clients.getFirst().channel().eventLoop().execute(() -> clients(left, false).forEach(ClientSession::leave));
             }
         }
     }
 
-    private List<ClientSession> clients(int server) {
-        return registry.all().stream().filter(session -> session.standaloneServer() == server).toList();
+    private List<ClientSession> clients(int server, boolean readers) {
+        return registry.all().stream().filter(session -> session.standaloneServer() == server && session.atStandaloneReplica() == readers)
+                .toList();
     }
 }

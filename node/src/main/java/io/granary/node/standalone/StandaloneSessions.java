@@ -171,7 +171,7 @@ public final class StandaloneSessions {
 
     /** Whether this node still has clients of the server that came to other nodes, or is giving them back. From any thread. */
     public boolean hasClients() {
-        return departing.get() > 0 || registry.any(each -> each.standaloneServer() == server);
+        return departing.get() > 0 || registry.any(each -> each.standaloneServer() == server && !each.atStandaloneReplica());
     }
 
     /** Lets a client continue at another node. */

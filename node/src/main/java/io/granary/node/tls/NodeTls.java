@@ -56,7 +56,7 @@ public final class NodeTls implements AutoCloseable {
 
     private final Configuration configuration;
     private final LongSetting port;
-    private final TextSetting standalonePorts;
+    private final List<TextSetting> standalonePorts;
     private final BooleanSetting replication;
     private final BooleanSetting cluster;
     private final ChoiceSetting clientCertificates;
@@ -80,7 +80,7 @@ public final class NodeTls implements AutoCloseable {
         this.clock = clock;
         reloadSeconds = configuration.number("tls-auto-reload-interval");
         port = configuration.number("tls-port");
-        standalonePorts = configuration.text("standalone-tls-port");
+        standalonePorts = List.of(configuration.text("standalone-tls-port"), configuration.text("standalone-replica-tls-port"));
         replication = configuration.flag("tls-replication");
         cluster = configuration.flag("tls-cluster");
         clientCertificates = configuration.choice("tls-auth-clients");
@@ -109,7 +109,8 @@ public final class NodeTls implements AutoCloseable {
     }
 
     private boolean isWanted() {
-        return port.value() != 0 || StandalonePorts.count(standalonePorts) > 0 || replication.value() || cluster.value();
+        return port.value() != 0 || replication.value() || cluster.value()
+                || standalonePorts.stream().anyMatch(ports -> StandalonePorts.count(ports) > 0);
     }
 
     private void reload() throws BadValueException {

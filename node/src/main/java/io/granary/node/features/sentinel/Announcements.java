@@ -19,6 +19,7 @@ final class Announcements {
     /** The last state of each server, also while it has no owner. */
     private final Map<String, Server> servers = new HashMap<>();
     private Map<NodeId, Place> sentinels = Map.of();
+    private Map<String, List<Outlook.Replica>> replicas = Map.of();
 
     private record Server(Place place, boolean down, boolean failed) {}
 
@@ -47,11 +48,13 @@ final class Announcements {
             if (old != null && (!old.place().hasAddressesOf(place) || old.down() != server.down() || old.failed() != server.failed())) {
                 changes.add(address -> ofServer(name, old, server, now, address));
             }
+            now.replicasOf(name).forEach(replica -> ofReplica(name, place, replica.place(), changes));
         });
+        replicas = now.replicas();
         Map<NodeId, Place> present = new HashMap<>();
         for (Place other : now.sentinels()) {
             present.put(other.node().id(), other);
-            String channel = channel(sentinels.get(other.node().id()), other);
+            String channel = channel(sentinels.get(other.node().id()), other, "+sentinel");
             if (channel != null) {
                 now.servers().forEach((name, server) -> changes.add(address -> List.of(new Event(
                         channel, "sentinel " + other.node().id().hex() + " " + address.apply(other) + " @ " + name + " "
@@ -62,10 +65,23 @@ final class Announcements {
         return changes;
     }
 
-    /** Null if nothing has happened to the other Sentinel. */
-    private static @Nullable String channel(@Nullable Place old, Place other) {
+    private void ofReplica(String name, Place server, Place replica, List<Change> changes) {
+        Place old = replicas.getOrDefault(name, List.of()).stream().map(Outlook.Replica::place).filter(replica::hasAddressesOf)
+                .findFirst().orElse(null);
+        String channel = channel(old, replica, "+slave");
+        if (channel != null) {
+            changes.add(address -> List.of(replicaEvent(channel, address.apply(replica), name, address.apply(server))));
+        }
+    }
+
+    private static Event replicaEvent(String channel, String replica, String name, String server) {
+        return new Event(channel, "slave " + replicaName(replica) + " " + replica + " @ " + name + " " + server);
+    }
+
+    /** Null if nothing has happened to the other Sentinel or the replica. */
+    private static @Nullable String channel(@Nullable Place old, Place other, String ifNew) {
         if (old == null || !old.hasAddressesOf(other)) {
-            return "+sentinel";
+            return ifNew;
         }
         boolean silent = Outlook.isSilent(other.node());
         return silent == Outlook.isSilent(old.node()) ? null : silent ? "+sdown" : "-sdown";
@@ -85,7 +101,7 @@ final class Announcements {
             events.addAll(ofHealth("master " + name + " " + from, old, last, now));
         }
         events.add(new Event("+switch-master", name + " " + from + " " + to));
-        events.add(new Event("+slave", "slave " + replicaName(from) + " " + from + " @ " + name + " " + to));
+        events.add(replicaEvent("+slave", from, name, to));
         events.addAll(ofHealth("master " + name + " " + to, new Server(present.place(), false, false), present, now));
         return events;
     }
@@ -102,7 +118,8 @@ final class Announcements {
         return events;
     }
 
-    private static String replicaName(String address) {
+    /** @param address a host, a space and a port */
+    static String replicaName(String address) {
         return address.contains(":") ? "[" + address.replace(" ", "]:") : address.replace(' ', ':');
     }
 }

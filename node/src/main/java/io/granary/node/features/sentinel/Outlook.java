@@ -11,9 +11,19 @@ import java.util.Map;
  *
  * @param servers by their names; empty if this node knows no owner
  * @param owners of the same servers; the place of a server may be another node
+ * @param replicas of the same servers, if they serve reads
  * @param sentinels the other nodes that answer as Sentinels
  */
-record Outlook(ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, List<Place> sentinels) {
+record Outlook(
+        ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, Map<String, List<Replica>> replicas,
+        List<Place> sentinels) {
+
+    /** @param inSync whether it applied the log of its primary when it was last asked */
+    record Replica(Place place, boolean inSync) {}
+
+    List<Replica> replicasOf(String server) {
+        return replicas.getOrDefault(server, List.of());
+    }
 
     /** How many primaries have to agree to a failover. */
     int quorum() {

@@ -27,18 +27,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places of the standalone servers and of the other Sentinels. The bus does not carry these ports, so this node asks the other nodes
- * for them in turn, about one each second. A node that is new or has come back is asked at once. Until it has answered, it is assumed to
- * have the ports of this node. Only the thread of the Sentinel calls this class, unless a method says otherwise.
+ * The places of the standalone servers, of their replicas and of the other Sentinels. The bus does not carry these ports, so this node asks
+ * the other nodes for them in turn, about one each second. A node that is new or has come back is asked at once, and a replica that serves
+ * reads each second. Until an owner has answered, it is assumed to have the ports of this node. Only the thread of the Sentinel calls this
+ * class, unless a method says otherwise.
  */
 final class PortDirectory {
 
     private static final List<String> PORTS = List.of("standalone-port", "standalone-tls-port", "sentinel-port", "sentinel-tls-port");
+    private static final List<String> OF_REPLICAS = List.of("standalone-replica-port", "standalone-replica-tls-port", "replica-announced");
+    private static final String LINK = "master-link-status";
 
     private final NodeConnector nodes;
+    private final BooleanSupplier inSync;
     private final Configuration configuration;
     private final Clock clock;
     private final NodeLog log;
@@ -49,13 +55,15 @@ final class PortDirectory {
     private static final class Peer {
         private volatile @Nullable Map<String, String> ports;
         private volatile boolean asking;
-        private @Nullable Long dueNanos;
+        private @Nullable Long askedNanos;
+        private boolean answered;
         /** Not null while the node has only refused to tell its ports. */
         private volatile @Nullable Problem problem;
     }
 
-    PortDirectory(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log, NodeThreads threads) {
+    PortDirectory(NodeConnector nodes, BooleanSupplier inSync, Configuration configuration, Clock clock, NodeLog log, NodeThreads threads) {
         this.nodes = nodes;
+        this.inSync = inSync;
         this.configuration = configuration;
         this.clock = clock;
         this.log = log;
@@ -64,11 +72,25 @@ final class PortDirectory {
 
     /** Answers CLUSTER PORTS of another node, in the format of CONFIG GET. From any thread. */
     void tell(ReplyWriter reply) {
-        reply.map(PORTS.size());
-        for (String directive : PORTS) {
-            reply.bulk(directive);
-            reply.bulk(String.valueOf(configuration.rawValue(directive)));
+        List<String> names = Stream.of(PORTS, OF_REPLICAS, List.of(LINK)).flatMap(List::stream).toList();
+        reply.map(names.size());
+        for (String name : names) {
+            reply.bulk(name);
+            reply.bulk(own(name));
         }
+    }
+
+    private String own(String name) {
+        if (name.equals(LINK)) {
+            return inSync.getAsBoolean() ? "ok" : "err";
+        }
+        return String.valueOf(configuration.rawValue(name));
+    }
+
+    /** What a node has told; empty if it does not know the name. */
+    private String told(NodeView node, String name) {
+        Map<String, String> ports = portsOf(node);
+        return ports == null ? own(name) : ports.getOrDefault(name, "");
     }
 
     /**
@@ -79,6 +101,7 @@ final class PortDirectory {
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
         Map<String, Place> servers = new LinkedHashMap<>();
         Map<String, NodeView> owners = new HashMap<>();
+        Map<String, List<Outlook.Replica>> replicas = new HashMap<>();
         for (int server = 0; server < names.size(); server++) {
             Place here = place(view.myself(), "standalone", server);
             NodeView owner = view.owner(StandaloneDatabases.slotOfServer(server));
@@ -86,9 +109,17 @@ final class PortDirectory {
                 Place there = place(owner, "standalone", server);
                 servers.put(names.get(server), isUsable(there) ? there : here);
                 owners.put(names.get(server), owner);
+                replicas.put(names.get(server), replicas(view, owner, server));
             }
         }
-        return new Outlook(view, servers, owners, sentinels(view));
+        return new Outlook(view, servers, owners, replicas, sentinels(view));
+    }
+
+    private List<Outlook.Replica> replicas(ClusterView view, NodeView owner, int server) {
+        return view.replicasOf(owner.id()).stream()
+                .filter(node -> (node.is(NodeFlag.MYSELF) || portsOf(node) != null) && told(node, "replica-announced").equals("yes"))
+                .map(node -> place(node, "standalone-replica", server)).filter(this::isUsable)
+                .map(place -> new Outlook.Replica(place, told(place.node(), LINK).equals("ok"))).toList();
     }
 
     /** The other nodes that have said that they answer as Sentinels. */
@@ -107,9 +138,7 @@ final class PortDirectory {
     }
 
     private int port(NodeView node, String directive, int index) {
-        Map<String, String> ports = portsOf(node);
-        String[] words = (ports == null ? String.valueOf(configuration.rawValue(directive)) : ports.getOrDefault(directive, "0"))
-                .split(" ");
+        String[] words = told(node, directive).split(" ");
         return index < words.length && words[index].matches("\\d{1,5}") ? Integer.parseInt(words[index]) : 0;
     }
 
@@ -119,11 +148,13 @@ final class PortDirectory {
     }
 
     /** Starts to ask the nodes whose turn has come. */
-    void refresh(ClusterView view) {
+    void refresh(Outlook now) {
+        ClusterView view = now.view();
+        List<NodeId> read = now.replicas().values().stream().flatMap(List::stream).map(replica -> replica.place().node().id()).toList();
         peers.keySet().removeIf(id -> view.node(id) == null);
         for (NodeView node : view.nodes()) {
             if (!node.id().equals(view.myself().id()) && !node.is(NodeFlag.HANDSHAKE)) {
-                refresh(node, peers.computeIfAbsent(node.id(), _ -> new Peer()), view.nodes().size());
+                refresh(node, peers.computeIfAbsent(node.id(), _ -> new Peer()), read.contains(node.id()) ? 1 : view.nodes().size());
             }
         }
     }
@@ -133,11 +164,12 @@ final class PortDirectory {
             return;
         }
         if (!node.linked()) {
-            peer.dueNanos = null;
-        } else if (peer.dueNanos == null || clock.nanos() - peer.dueNanos >= 0) {
+            peer.askedNanos = null;
+        } else if (peer.askedNanos == null || clock.nanos() - peer.askedNanos >= TimeUnit.SECONDS.toNanos(peer.answered ? seconds : 1)) {
             peer.asking = true;
             threads.startVirtual("sentinel-ports", () -> {
-                peer.dueNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(ask(node, peer) ? seconds : 1);
+                peer.answered = ask(node, peer);
+                peer.askedNanos = clock.nanos();
                 peer.asking = false;
             });
         }

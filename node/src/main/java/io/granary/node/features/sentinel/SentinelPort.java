@@ -73,15 +73,16 @@ public final class SentinelPort implements NodeFeature {
      * @param view null without cluster mode
      * @param outdated whether the users may have changed while this node was away
      * @param inactiveSite whether the cluster is a site of a pair that is not active
+     * @param inSync whether this node is a replica that applies the log of its primary
      */
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeConnector nodes, Endpoints endpoints, ClientRegistry registry, NodeTls tls,
-            BooleanSupplier outdated, BooleanSupplier inactiveSite, Clock clock, NodeLog log, Faults faults) {}
+            BooleanSupplier outdated, BooleanSupplier inactiveSite, BooleanSupplier inSync, Clock clock, NodeLog log, Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
         this.configuration = configuration;
-        directory = new PortDirectory(node.nodes(), configuration, node.clock(), node.log(), node.faults().threads());
+        directory = new PortDirectory(node.nodes(), node.inSync(), configuration, node.clock(), node.log(), node.faults().threads());
         failovers = new Failovers(node.nodes(), node.clock(), node.log(), node.faults().threads());
         protectedMode = new ProtectedMode(configuration, node.registry().users());
         ChangeListener listenAnew = this::listenAnew;
@@ -224,8 +225,7 @@ public final class SentinelPort implements NodeFeature {
     private void poll() {
         try {
             if (serving) {
-                directory.refresh(view());
-                catchUp();
+                directory.refresh(catchUp());
             }
         } catch (RuntimeException fault) {
             node.faults().report("the Sentinel", fault);

@@ -33,7 +33,7 @@ final class SentinelReplies {
             "MASTER <master-name>", "    Show the state and info of the specified master.",
             "MASTERS", "    Show a list of monitored masters and their state.",
             "MYID", "    Return the ID of the Sentinel instance.",
-            "REPLICAS <master-name>", "    Show an empty list: a standalone server has no reads from replicas.",
+            "REPLICAS <master-name>", "    Show a list of the replicas that have a standalone-replica-port, and their state.",
             "SENTINELS <master-name>", "    Show a list of Sentinel instances for this master and their state.",
             "HELP", "    Print this help.");
     private static final CommandException NO_SERVER = Errors.err("No such master with that name");
@@ -103,8 +103,21 @@ final class SentinelReplies {
                         other.node().id().hex(), other, Outlook.isSilent(other.node()) ? "s_down,sentinel" : "sentinel", reply,
                         "last-hello-message", silentMs(other), "voted-leader", "?", "voted-leader-epoch", 0));
             }
-            default -> reply.array(0);
+            default -> {
+                reply.array(now.replicasOf(name).size());
+                now.replicasOf(name).forEach(replica -> replica(replica, place, reply));
+            }
         }
+    }
+
+    private void replica(Outlook.Replica replica, Place server, ReplyWriter reply) {
+        Place place = replica.place();
+        instance(
+                Announcements.replicaName(address(place)), place, Outlook.isSilent(place.node()) ? "s_down,slave" : "slave", reply,
+                "info-refresh", silentMs(place), "role-reported", "slave", "role-reported-time", silentMs(place),
+                "master-link-down-time", replica.inSync() ? 0 : silentMs(server), "master-link-status", replica.inSync() ? "ok" : "err",
+                "master-host", host(server), "master-port", server.port(secured), "slave-priority", place.node().priority(),
+                "slave-repl-offset", place.node().offset(), "replica-announced", 1);
     }
 
     /** The primaries of the cluster vote, whether they answer as Sentinels or not. */
@@ -137,8 +150,8 @@ final class SentinelReplies {
         String flags = (now.isDown(place) ? "s_down," : "") + (Outlook.hasFailed(place) ? "o_down," : "") + "master";
         instance(
                 name, place, flags, reply, "info-refresh", silentMs(place), "role-reported", "master",
-                "role-reported-time", silentMs(place), "config-epoch", place.node().configEpoch(), "num-slaves", 0,
-                "num-other-sentinels", now.sentinels().size(), "quorum", now.quorum(),
+                "role-reported-time", silentMs(place), "config-epoch", place.node().configEpoch(),
+                "num-slaves", now.replicasOf(name).size(), "num-other-sentinels", now.sentinels().size(), "quorum", now.quorum(),
                 "failover-timeout", 2 * nodeTimeoutMs(), "parallel-syncs", 1);
     }
 
@@ -187,8 +200,8 @@ final class SentinelReplies {
                 Place place = server.getValue();
                 String status = Outlook.hasFailed(place) ? "odown" : now.isDown(place) ? "sdown" : "ok";
                 text.append("master" + number++ + ":name=" + server.getKey() + ",status=" + status
-                        + ",address=" + host(place) + ":" + place.port(secured) + ",slaves=0,sentinels=" + (now.sentinels().size() + 1)
-                        + "\r\n");
+                        + ",address=" + host(place) + ":" + place.port(secured) + ",slaves=" + now.replicasOf(server.getKey()).size()
+                        + ",sentinels=" + (now.sentinels().size() + 1) + "\r\n");
             }
             sections.add(text.toString());
         }

@@ -304,7 +304,9 @@ public final class ReplicaCommands {
         ReplyWriter reply = call.reply();
         ReplicationState state = replication.state();
         if (state.isReplica()) {
-            roleOfReplica(reply, state.host(), state.port(), state.phase().word(), state.connected() ? replication.offset() : -1);
+            // at the port of the cluster, the client of a standalone server would find other keys
+            int port = call.caller().standalone() ? 0 : state.port();
+            roleOfReplica(reply, state.host(), port, state.phase().word(), state.connected() ? replication.offset() : -1);
             return;
         }
         String site = call.primarySite();
@@ -313,7 +315,7 @@ public final class ReplicaCommands {
             roleOfReplica(reply, site, 0, "connect", -1);
             return;
         }
-        // no replica serves the clients of a standalone port
+        // the clients of a standalone server would find other keys at these ports
         List<ReplicaLink> online = call.caller().standalone() ? List.of()
                 : replicas.links().stream().filter(ReplicaLink::isOnline).toList();
         reply.array(3);

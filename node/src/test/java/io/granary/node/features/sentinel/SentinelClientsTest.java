@@ -12,11 +12,13 @@ import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.NewerServer;
 import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Programs;
+import io.lettuce.core.ReadFrom;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.masterreplica.MasterReplica;
+import io.lettuce.core.masterreplica.StatefulRedisMasterReplicaConnection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +58,8 @@ class SentinelClientsTest {
             """;
     /** A field whose value depends on the server or on the time, up to the bracket before the value. */
     private static final Pattern VARYING = Pattern.compile(
-            "(\"(?:runid|flags|(?:last|link|info|down|config|failover)-[a-z-]+|role-reported-time|version|id)\"], [\\w=]+\\[)[^]]*");
+            "(\"(?:runid|flags|(?:last|link|info|down|config|failover)-[a-z-]+|role-reported-time|version|id"
+                    + "|master-port|slave-repl-offset)\"], [\\w=]+\\[)[^]]*");
 
     /** The first Sentinel of each client is a node that has not joined. The second one is never the owner, and so never silent. */
     @Test
@@ -84,9 +87,7 @@ class SentinelClientsTest {
                         Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "redis-py", ports));
                 programs.put("celery", new ClientProgram(PYTHON, "sentinel-jobs.py", "celery", ports));
                 programs.put("queue:kept", new ClientProgram(Programs.find("ruby").toString(), "sidekiq-jobs.rb", ports));
-                programs.put("ioredis", new ClientProgram(
-                        Programs.find("node").toString(), "ioredis-sentinel.js",
-                        Programs.installed("ioredis/node_modules/ioredis").toString(), ports));
+                programs.put("ioredis", ioredis("ioredis-sentinel.js", ports));
                 programs.put("node-redis", new ClientProgram(
                         Programs.find("node").toString(), "node-redis-sentinel.js",
                         Programs.installed("node-redis/node_modules/redis").toString(), ports));
@@ -113,6 +114,38 @@ class SentinelClientsTest {
                 }
             }
         }
+    }
+
+    @Test
+    void clientsReadAtTheReplica() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1)) {
+            Sentinels.openForReads(cluster);
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            int port = sentinels.ports().get(cluster.node(0));
+            replies(sentinels.standalone().get(changes.owner()), "SET key value;WAIT 1 0");
+            await().until(() -> replies(port, "SENTINEL REPLICAS mymaster").contains("runid"));
+            RedisURI uri = RedisURI.Builder.sentinel("127.0.0.1", port, "mymaster").withTimeout(Duration.ofSeconds(2)).build();
+            try (RedisClient client = RedisClient.create();
+                    StatefulRedisMasterReplicaConnection<String, String> lettuce = MasterReplica.connect(client, StringCodec.UTF8, uri);
+                    ClientProgram ioredis = ioredis("ioredis-replica.js", Integer.toString(port));
+                    ClientProgram python = new ClientProgram(
+                            Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "replica", Integer.toString(port))) {
+                lettuce.setReadFrom(ReadFrom.REPLICA);
+                for (Runnable change : List.<Runnable>of(() -> { }, changes::failOver)) {
+                    change.run();
+                    ioredis.awaitMoreUnits();
+                    python.awaitMoreUnits();
+                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> lettuce.sync().strlen("key") == "value".length());
+                    assertThat(replies(changes.syncedReplica().port(), "INFO commandstats")).contains("cmdstat_strlen");
+                }
+            }
+        }
+    }
+
+    private static ClientProgram ioredis(String script, String ports) throws IOException {
+        return new ClientProgram(
+                Programs.find("node").toString(), script, Programs.installed("ioredis/node_modules/ioredis").toString(), ports);
     }
 
     private static void requireJobs(int port, String list, int count) {
@@ -144,6 +177,24 @@ class SentinelClientsTest {
                                 .isEqualTo(replies(theirs, protocol + requests));
                     }
                 }
+            }
+        }
+    }
+
+    @Test
+    void aReplicaHasTheFieldsOfRedis(@TempDir Path folder) throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1)) {
+            int replica = Sentinels.openForReads(cluster).get(cluster.node(1));
+            Sentinels sentinels = Sentinels.open(cluster);
+            int ours = sentinels.ports().get(cluster.node(1));
+            int theirs = NodePorts.next();
+            Path configuration = Files.writeString(folder.resolve("sentinel.conf"), String.join("\n",
+                    "bind 127.0.0.1", "port " + theirs, "dir " + folder,
+                    "sentinel monitor mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0)) + " 2",
+                    "sentinel known-replica mymaster 127.0.0.1 " + replica));
+            try (var _ = RedisServer.launch(NewerServer.REDIS.path(), folder, theirs, List.of(configuration.toString(), "--sentinel"))) {
+                String requests = "SENTINEL REPLICAS mymaster;HELLO 3;SENTINEL SLAVES mymaster";
+                await().ignoreExceptions().untilAsserted(() -> assertThat(replies(ours, requests)).isEqualTo(replies(theirs, requests)));
             }
         }
     }

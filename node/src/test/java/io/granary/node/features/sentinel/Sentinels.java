@@ -15,4 +15,11 @@ record Sentinels(Map<EmbeddedNode, Integer> standalone, Map<EmbeddedNode, Intege
         cluster.nodes().forEach(node -> sentinels.ports.put(node, StandalonePorts.open(node, "sentinel-port")));
         return sentinels;
     }
+
+    /** Opens {@code standalone-replica-port} at each node. */
+    static Map<EmbeddedNode, Integer> openForReads(EmbeddedCluster cluster) {
+        Map<EmbeddedNode, Integer> ports = new LinkedHashMap<>();
+        cluster.nodes().forEach(node -> ports.put(node, StandalonePorts.open(node, "standalone-replica-port")));
+        return ports;
+    }
 }

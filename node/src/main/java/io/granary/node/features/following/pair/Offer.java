@@ -23,8 +23,8 @@ record Offer(Map<String, String> settings) {
     private static final String APPEND_ONLY = "appendonly";
     private static final String FSYNC = "appendfsync";
     private static final List<String> OFF = List.of("", "0", "no", "off");
-    private static final List<String> PORTS =
-            List.of("port", "tls-port", "standalone-port", "standalone-tls-port", "sentinel-port", "sentinel-tls-port");
+    private static final List<String> PORTS = List.of("port", "tls-port", "standalone-port", "standalone-tls-port",
+            "standalone-replica-port", "standalone-replica-tls-port", "sentinel-port", "sentinel-tls-port");
     private static final Scale PROMISE = new Scale(Promise.DIRECTIVE, List.of(Promise.ON.word(), Promise.ZONES.word()));
     private static final List<Scale> OF_PROMISE = List.of(
             new Scale("cluster-write-quorum", List.of("majority", "zones")), new Scale("cluster-linearizable-reads", List.of("yes")));
