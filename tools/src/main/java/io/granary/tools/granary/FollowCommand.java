@@ -18,6 +18,7 @@ import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.Lack;
 import io.granary.tools.following.MemoryEstimate;
+import io.granary.tools.following.MonitoredServer;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,12 +45,15 @@ import picocli.CommandLine.Parameters;
 final class FollowCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "OLD [NEW]",
-            description = "the old server, or any node of the old cluster, as HOST:PORT; then any node of the new cluster, which must have "
-                    + "no keys (default: the cluster of `granary up`)")
+            description = "the old server, one of its Sentinels, or any node of the old cluster, as HOST:PORT; then any node of the new "
+                    + "cluster, which must have no keys (default: the cluster of `granary up`)")
     private List<String> words = List.of();
 
     @Mixin
     private SourceLogin login = new SourceLogin();
+
+    @Mixin
+    private SentinelOptions sentinel = new SentinelOptions();
 
     @Option(names = "--standby",
             description = "keep NEW as a standby of the Granary cluster OLD, for another region. For two clusters that form a "
@@ -84,15 +89,20 @@ final class FollowCommand implements Callable<Integer> {
         if (survey.coveredSlots() < Slot.COUNT) {
             throw new ClusterUnhealthy("only " + survey.coveredSlots() + " slots of the cluster have an owner; see granary check");
         }
-        requireReachable(old.address(), survey);
         Access access = login.access(old, tls, options.access().timeoutMs());
         if (standby) {
             return standby(old.address(), access, survey).run(dryRun);
         }
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
-        facts.put("source", old.address().toString());
-        Follower.Order order = new Follower.Order(old.address(), tls != null, access.user(), access.password(), standaloneServer, leaveOut);
+        Optional<MonitoredServer> monitored = sentinel.ask(old.address(), access);
+        Address source = monitored.map(MonitoredServer::primary).orElse(old.address());
+        facts.put("source", source.toString());
+        if (monitored.isPresent()) {
+            tell(old.address(), monitored.get(), facts);
+        }
+        requireReachable(source, survey);
+        Follower.Order order = new Follower.Order(source, tls != null, access.user(), access.password(), standaloneServer, leaveOut);
         if (!check(order, access, survey, facts)) {
             facts.put("ok", false);
             options.screen().print(facts);
@@ -108,6 +118,8 @@ final class FollowCommand implements Callable<Integer> {
     private NewStandby standby(Address old, Access given, Survey survey) {
         Usage.require(options.spec(), standaloneServer == 0 && leaveOut.isEmpty(),
                 "a standby gets all keys, so --standby excludes --standalone-server and --leave-out");
+        Usage.require(options.spec(), !sentinel.areGiven(), "--standby needs a node of the active site, and no Sentinel");
+        requireReachable(old, survey);
         Access here = options.access();
         Access there = given.password() == null ? new Access(here.user(), here.password(), given.tls(), given.timeoutMs()) : given;
         Survey active = Survey.spreadingFrom(List.of(old.resolved()), there);
@@ -116,7 +128,7 @@ final class FollowCommand implements Callable<Integer> {
         return new NewStandby(options, limits, new NewStandby.Side(old, there, active), new NewStandby.Side(address, here, survey));
     }
 
-    /** The nodes connect to the address that the user has typed. */
+    /** The nodes connect to the address that the user has typed, or that a Sentinel has named. */
     private void requireReachable(Address old, Survey survey) {
         boolean here = isLoopback(old);
         Usage.require(options.spec(), !here || survey.answering().stream().allMatch(node -> isLoopback(node.address())),
@@ -206,6 +218,18 @@ final class FollowCommand implements Callable<Integer> {
         }
     }
 
+    private void tell(Address asked, MonitoredServer server, Map<String, Object> facts) {
+        Screen screen = options.screen();
+        facts.put("sentinelName", server.name());
+        screen.say("The Sentinel " + asked + " names " + server.primary() + " as the primary of " + server.name());
+        server.absentReplicas().forEach(replica -> screen.warn("the replica " + replica + " is down, so a take-over cannot make it refuse "
+                + "writes. If it returns later, the Sentinels may promote it. Start it now, or keep it off"));
+        if (standaloneServer == 0) {
+            screen.warn("only clients of a cluster will find the keys. Applications that keep their settings for Sentinel need "
+                    + "--standalone-server 1");
+        }
+    }
+
     private void tell(Findings findings, Map<String, Object> facts) {
         facts.put("gaps", findings.gaps());
         facts.put("warnings", findings.warnings());
@@ -249,6 +273,7 @@ final class FollowCommand implements Callable<Integer> {
         List<String> names = Stream.concat(leaveOut.stream(), blocking.stream().map(Lack::name)).distinct().toList();
         List<String> command = new ArrayList<>(List.of("follow"));
         words.stream().map(word -> RedisUri.isUri(word) ? RedisUri.parse(word).toString() : word).forEach(command::add);
+        command.addAll(sentinel.words());
         if (standaloneServer > 0) {
             command.addAll(List.of("--standalone-server", Integer.toString(standaloneServer)));
         }
