@@ -16,6 +16,8 @@ final class FiledSync extends FullSync {
 
     private final boolean filtered;
     private final ListpackDialect dialect;
+    private final int version;
+    private final int standaloneServer;
     private SnapshotFile file;
     private long syncedBytes;
 
@@ -24,12 +26,15 @@ final class FiledSync extends FullSync {
         super(replicas, links);
         this.filtered = filtered;
         dialect = links.getFirst().terms().dialect();
+        version = FullSyncs.version(links);
+        standaloneServer = links.getFirst().terms().standaloneServer();
     }
 
     /** Adds a replica. Returns false if it is too late, or if the replica needs another snapshot. */
     synchronized boolean join(ReplicaLink link) {
         return !isOver() && filtered == link.terms().filtered() && link.level().includes(level())
-                && link.databases() >= databases() && link.terms().dialect() == dialect && admit(link);
+                && link.databases() >= databases() && link.terms().dialect() == dialect
+                && FullSyncs.version(List.of(link)) == version && link.terms().standaloneServer() == standaloneServer && admit(link);
     }
 
     @Override

@@ -112,7 +112,7 @@ final class FullSyncs {
      * 7.0, without the times at which the consumers of streams were active. Granary, and Valkey from version 8 on, say that they
      * understand moves of slots, and can read more. Valkey has an RDB format of its own since version 9.
      */
-    private static int version(List<ReplicaLink> group) {
+    static int version(List<ReplicaLink> group) {
         if (group.stream().allMatch(link -> link.terms().isValkey9())) {
             return RdbWriter.VERSION_OF_VALKEY;
         }

@@ -13,6 +13,7 @@ import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -283,6 +284,24 @@ class SynchronizationTest {
             assertThat(second.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC").isEqualTo(told);
             client.ask("CONFIG", "SET", "rdb-key-save-delay", "0");
             assertThat(first.snapshot()).isEqualTo(second.snapshot());
+        }
+    }
+
+    @Test
+    void aReplicaDoesNotShareAFileOfAVersionThatItCannotRead() {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY, "--repl-diskless-sync", "no");
+                Connection client = server.connect();
+                TestReplica newer = TestReplica.to(server.port()).introduced();
+                TestReplica older = TestReplica.to(server.port()).introduced()) {
+            client.ask("DEBUG", "POPULATE", "3000");
+            client.ask("CONFIG", "SET", "rdb-key-save-delay", "10000");
+            newer.ask("REPLCONF", "capa", "setslot");
+            newer.ask("PSYNC", "?", "-1");
+            CompletableFuture<String> told = CompletableFuture.supplyAsync(() -> older.ask("PSYNC", "?", "-1"), Thread::startVirtualThread);
+            await().until(() -> info(client, "connected_slaves").equals("2"));
+            client.ask("CONFIG", "SET", "rdb-key-save-delay", "0");
+            assertThat(told.join()).startsWith("+FULLRESYNC");
+            assertThat(older.snapshot()).startsWith("REDIS0009");
         }
     }
 
