@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.LoadedRdb;
@@ -234,6 +235,7 @@ public final class Dataset {
         onReplacing.forEach(Runnable::run);
         boolean continues = continues(place);
         ReplicationPoint point = content.point();
+        boolean precedes = precedes(point, place);
         boolean claimed = replace(current, () -> {
             condition.emptied(true);
             keyspace.replaceBy(keyspace.shadow(), clock.unixMs());
@@ -246,7 +248,7 @@ public final class Dataset {
         // a restart knows only what the file itself says
         boolean named = point != null && point.id().equals(place.id()) && point.offset() == place.offset();
         ObsoleteFiles.Files renewed = named ? keep(file) : null;
-        if (!continues) {
+        if (renewed == null ? !precedes : !continues) {
             files.replacingAllBut(renewed);
         }
         return true;
@@ -327,11 +329,11 @@ public final class Dataset {
 
     /**
      * Replaces data and history of this node by those of the primary, if the link is still the current one. Before that, the files of
-     * this node are marked as obsolete, unless the new data continue them.
+     * this node are marked as obsolete, unless they precede the new data.
      */
     boolean swapIn(BooleanSupplier current, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
         onReplacing.forEach(Runnable::run);
-        boolean marked = !continues(place) && files.replacing();
+        boolean marked = !precedes(rdb.replication(), place) && files.replacing();
         boolean swapped = replace(current, () -> data.swapIn(() -> {
             follow(rdb.replication(), data.ownedSlots(), place);
             condition.filled();
@@ -345,6 +347,27 @@ public final class Dataset {
     /** Whether the data of this node are the beginning of the new data. */
     private boolean continues(Handshake.Step.FullSync place) {
         return history.hasHistory() && history.ids().id().equals(place.id()) && history.offset() <= place.offset();
+    }
+
+    /**
+     * Whether the data of this node are an earlier state of the shard, which an election ranks below the new data. Then their files keep
+     * their claim until new ones exist: they may be the second copy of writes that another replica lacks.
+     */
+    private boolean precedes(@Nullable ReplicationPoint point, Handshake.Step.FullSync place) {
+        if (!history.hasHistory() || newcomer) {
+            return continues(place);
+        }
+        String id = history.ids().id();
+        long offset = history.offset();
+        long epoch = epochOf(id, offset);
+        long newEpoch = epochOf(place.id(), place.offset());
+        boolean comparable = epoch != ReplicationStatus.NO_EPOCH && HistoryIds.branchOf(id).equals(HistoryIds.branchOf(place.id()));
+        return comparable && epoch < newEpoch
+                || offset <= place.offset() && (comparable && epoch == newEpoch || idsOf(point, place).includes(id, offset + 1));
+    }
+
+    private static ReplicationIds idsOf(@Nullable ReplicationPoint point, Handshake.Step.FullSync place) {
+        return ReplicationIds.of(place.id()).inheriting(point == null ? "" : point.ancestors());
     }
 
     private boolean replace(BooleanSupplier current, Runnable change) {
@@ -363,7 +386,7 @@ public final class Dataset {
     }
 
     private void follow(@Nullable ReplicationPoint point, SlotSet ownedSlots, Handshake.Step.FullSync place) {
-        history.follow(ReplicationIds.of(place.id()).inheriting(point == null ? "" : point.ancestors()), place.offset());
+        history.follow(idsOf(point, place), place.offset());
         select(point == null ? 0 : point.database());
         synced = true;
         files.replaced();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The files of a replica that a full sync has made obsolete.
  *
  * <p>A full sync replaces the data of a node at once, but new files take a while. If the node is killed in between, it starts with the old
- * files. They belong to another history, and their offset may be higher than that of the primary, although the primary has newer data.
- * So the node marks the files on disk before it replaces the data. If a node starts with marked files, it claims only the offset {@link
+ * files. They may belong to an unrelated history, with a higher offset than that of the primary, although the primary has newer data.
+ * So the node marks such files on disk before it replaces the data. If a node starts with marked files, it claims only the offset {@link
  * #CLAIM}. Then each node with data of the present history has more than this node, and only a node without data has less.
  *
  * <p>A mark belongs to one file, so new files have none. From any thread that may wait for the disk.
