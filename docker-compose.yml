@@ -32,7 +32,7 @@ x-node: &node
     context: .
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:bookworm-slim}
-  # A node needs two and a half times its maxmemory, and 128 MB more.
+  # The node keeps to this limit. Its data get 426 MB of it, or 771 MB of 1g (docs/operating/sizing.md).
   mem_limit: 640m
   restart: unless-stopped
   # Time to hand over to a replica and to save the data.
@@ -52,7 +52,7 @@ x-node: &node
     - --machine-name
     - docker-host
     - --maxmemory
-    - 192mb
+    - auto
     - --cluster-write-quorum
     - ${GRANARY_WRITE_QUORUM:-no}
     - --cluster-linearizable-reads

@@ -90,8 +90,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 1
           resources:
-            requests: {cpu: 250m, memory: 640Mi}
-            limits: {memory: 640Mi}
+            requests: {cpu: 250m, memory: 512Mi}
+            limits: {memory: 512Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

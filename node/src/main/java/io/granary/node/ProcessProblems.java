@@ -100,20 +100,22 @@ final class ProcessProblems implements ProblemSource {
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";
             report.add(Problem.of(ProblemCode.MEMORY_SCARCE, exhausted ? Effect.AT_RISK : Effect.NONE, cause + budget.usage())
                     .fact("limit-bytes", budget.limitBytes()).fact("used-bytes", budget.usedBytes()));
-        } else if (!fits(maxmemory.value())) {
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, "may be killed during a full sync, because its maxmemory needs "
-                    + HumanBytes.of(MemoryAdvice.neededBytes(maxmemory.value())) + ", and it may use " + HumanBytes.of(machineBytes))
-                    .fact("limit-bytes", machineBytes));
+        } else if (maxmemory.value() > 0) {
+            unfitting(report, budget, maxmemory.value());
         }
     }
 
-    /** Asks the system only while the limit seems too high, because the container may have grown. */
-    private boolean fits(long limit) {
-        if (limit > 0 && limit > MemoryAdvice.fittingLimit(machineBytes)) {
+    /** Asks the system only while {@code maxmemory} seems too high, because the machine may have grown. */
+    private void unfitting(ProblemReport report, MemoryBudget budget, long bytes) {
+        if (MemoryAdvice.against(bytes, budget, machineBytes) != null) {
             machineBytes = Machine.memoryBytes();
-            return limit <= MemoryAdvice.fittingLimit(machineBytes);
         }
-        return true;
+        MemoryAdvice advice = MemoryAdvice.against(bytes, budget, machineBytes);
+        if (advice != null) {
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, advice.risk() + ", because its maxmemory needs "
+                    + HumanBytes.of(advice.neededBytes(bytes)) + ", and it may use " + HumanBytes.of(advice.memoryBytes()))
+                    .fact("limit-bytes", advice.memoryBytes()));
+        }
     }
 
     private void script(ProblemReport report) {

@@ -72,7 +72,7 @@ record Storage(
                 keyspace, limitMax(memory), base.clock(), base.random().split(), base.condition(), propagation, configuration);
         ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
         memoryGuard.afterEvictions(defrag::help);
-        MemoryAdvice.follow(configuration.number("maxmemory"), base.log());
+        MemoryAdvice.follow(configuration, base.condition().budget(), base.log());
         Spools spools = new Spools(
                 new SpoolFolder(base.surroundings().disk(), configuration::directory, keyspace::usedMemory, base.names()),
                 base.condition().budget(), allocator, base.faults(), base.clock(), base.log());

@@ -1,61 +1,68 @@
 package io.granary.node.condition;
 
+import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
-import io.granary.node.system.ControlGroup;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.system.Machine;
 import org.jspecify.annotations.Nullable;
 
-/** Warns at once if the machine, or the container, has less memory than the rule of the manual gives a node with its {@code maxmemory}. */
-public final class MemoryAdvice {
+/**
+ * The rule of the manual for the {@code maxmemory} of one node.
+ *
+ * @param memoryBytes its memory limit, or else the memory of its machine
+ * @param limited whether it has a memory limit. Otherwise it loads a full sync beside its old data, and keeps all buffers in memory
+ */
+public record MemoryAdvice(long memoryBytes, boolean limited) {
 
     private static final long MEGABYTE = 1 << 20;
 
-    /** What the JVM needs in a busy node: its heap, classes, compiled code and threads. */
+    /** What a node without a limit needs beside its data: the heap, classes, compiled code and threads. */
     private static final long JVM_BYTES = 128 * MEGABYTE;
 
     /** The data with their gaps, and as much again: for the new data of a replica in a full sync, or for the buffers of a primary. */
     private static final double DATA_FACTOR = 2.5;
 
-    private MemoryAdvice() {}
-
-    /** Checks {@code maxmemory} now and after each change. */
-    public static void follow(LongSetting limit, NodeLog log) {
-        give(limit, log);
-        limit.onChange(() -> give(limit, log));
+    /** Warns if {@code maxmemory} does not fit, now and after each change. */
+    public static void follow(Configuration configuration, MemoryBudget budget, NodeLog log) {
+        LongSetting maxmemory = configuration.number("maxmemory");
+        Runnable check = () -> {
+            MemoryAdvice advice = maxmemory.value() == 0 ? null : against(maxmemory.value(), budget, Machine.memoryBytes());
+            if (advice != null) {
+                log.warning(advice.warning(maxmemory.value()));
+            }
+        };
+        check.run();
+        maxmemory.onChange(check::run);
     }
 
-    private static void give(LongSetting limit, NodeLog log) {
-        // an operator who has limited the process expects that it keeps to the limit
-        String advice = limit.value() == 0 && ControlGroup.ofThisProcess() == null ? null : of(limit.value(), Machine.memoryBytes());
-        if (advice != null) {
-            log.warning(advice);
-        }
+    /** The rule that this {@code maxmemory} breaks; null if it fits. */
+    public static @Nullable MemoryAdvice against(long maxmemory, MemoryBudget budget, long machineBytes) {
+        MemoryAdvice advice = new MemoryAdvice(budget.isLimited() ? budget.limitBytes() : machineBytes, budget.isLimited());
+        // a node inside another program pays for no JVM, so its automatic value is higher
+        return maxmemory > Math.max(advice.fittingBytes(), budget.automaticBytes()) ? advice : null;
     }
 
-    /** The memory that the machine or container of a node with this {@code maxmemory} needs. */
-    public static long neededBytes(long limit) {
-        return (long) (limit * DATA_FACTOR + JVM_BYTES);
+    /** The memory that the node needs for this {@code maxmemory}. */
+    public long neededBytes(long maxmemory) {
+        return limited ? MemoryBudget.limitFor(maxmemory) : (long) ((double) maxmemory * DATA_FACTOR + JVM_BYTES);
     }
 
-    /** The highest {@code maxmemory} for a machine or container. */
-    public static long fittingLimit(long machineBytes) {
-        return (long) ((machineBytes - JVM_BYTES) / DATA_FACTOR);
+    /** The highest {@code maxmemory}. */
+    public long fittingBytes() {
+        return limited ? MemoryBudget.dataBytes(memoryBytes) : (long) ((double) (memoryBytes - JVM_BYTES) / DATA_FACTOR);
     }
 
-    /** The warning, or null if everything fits. Both arguments are in bytes. */
-    static @Nullable String of(long limit, long machine) {
-        long fitting = fittingLimit(machine);
-        if (limit != 0 && limit <= fitting) {
-            return null;
-        }
-        String rule = "A node needs two and a half times its maxmemory, and 128 MB more. ";
-        String remedy = fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.";
-        if (limit == 0) {
-            return "maxmemory is not set, so the system kills the node when its data outgrow " + machine / MEGABYTE + " MB. "
-                    + rule + remedy;
-        }
-        return "maxmemory does not fit: it is " + limit / MEGABYTE + " MB, but there are only " + machine / MEGABYTE + " MB. " + rule
-                + "With less, it may drop replicas and clients, and the system may kill it during a full sync. " + remedy;
+    /** What a higher {@code maxmemory} costs. Continues "the node". */
+    public String risk() {
+        return limited ? "has too little room for clients and replicas when it is full" : "may be killed during a full sync";
+    }
+
+    String warning(long maxmemory) {
+        return "maxmemory does not fit: it is " + maxmemory / MEGABYTE + " MB, but there are only " + memoryBytes / MEGABYTE
+                + " MB. The node " + risk() + ". " + (limited
+                ? "Set maxmemory to auto, which is " + fittingBytes() / MEGABYTE + " MB, or give the node "
+                        + Math.ceilDiv(neededBytes(maxmemory), MEGABYTE) + " MB."
+                : "Set memory-limit to the memory that the node may use, and maxmemory to auto.");
     }
 }

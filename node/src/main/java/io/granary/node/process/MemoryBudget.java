@@ -95,7 +95,8 @@ public final class MemoryBudget {
         return Math.max(Math.ceilDiv(bytes, 4) * 5, Math.ceilDiv(bytes + UncountedMemory.JVM_BYTES, 9) * 10);
     }
 
-    private long automaticBytes() {
+    /** The value of {@code maxmemory auto}; 0 without a limit. */
+    public long automaticBytes() {
         return meter == null ? limitBytes() / 5 * 4 : dataBytes(limitBytes());
     }
 

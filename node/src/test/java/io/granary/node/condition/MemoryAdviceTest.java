@@ -2,17 +2,18 @@ package io.granary.node.condition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.config.Configuration;
 import io.granary.node.kit.TestNode;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.system.Clock;
 import io.granary.node.system.Machine;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node says at once if {@code maxmemory} does not fit into its container. */
 class MemoryAdviceTest {
@@ -21,28 +22,24 @@ class MemoryAdviceTest {
 
     @Test
     void theAdviceIsTheRuleOfTheManual() {
-        assertThat(MemoryAdvice.of(51 * MEGABYTE, 256 * MEGABYTE)).isNull();
-        assertThat(MemoryAdvice.of(52 * MEGABYTE, 256 * MEGABYTE)).contains("Set maxmemory to 51mb or less");
-        assertThat(MemoryAdvice.of(MEGABYTE, 100 * MEGABYTE)).contains("Give the node more memory");
-        assertThat(MemoryAdvice.of(0, 256 * MEGABYTE)).contains("maxmemory is not set", "Set maxmemory to 51mb or less");
+        assertThat(new MemoryAdvice(1024 * MEGABYTE, true).warning(900 * MEGABYTE))
+                .endsWith("Set maxmemory to auto, which is 771 MB, or give the node 1167 MB.");
+        assertThat(new MemoryAdvice(1024 * MEGABYTE, false).warning(900 * MEGABYTE)).contains("may be killed", "Set memory-limit");
+    }
+
+    @Test
+    void aLimitLetsTheDataHaveMostOfTheMemory() {
+        MemoryBudget limited = new MemoryBudget(Configuration.of("--memory-limit", "2000mb"), null, Clock.SYSTEM);
+        assertThat(MemoryAdvice.against(1600 * MEGABYTE, limited, 2000 * MEGABYTE)).isNull();
+        assertThat(MemoryAdvice.against(1601 * MEGABYTE, limited, 9000 * MEGABYTE)).isNotNull();
+        assertThat(MemoryAdvice.against(748 * MEGABYTE, MemoryBudget.unlimited(), 2000 * MEGABYTE)).isNull();
+        assertThat(MemoryAdvice.against(749 * MEGABYTE, MemoryBudget.unlimited(), 2000 * MEGABYTE)).isNotNull();
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            docker-compose.yml             | - --maxmemory\\s+- | docker-compose.yml                 | mem_limit:
-            deploy/kubernetes/granary.conf | maxmemory          | deploy/kubernetes/statefulset.yaml | limits: .memory:
-            docs/operating/setup.md        | maxmemory          | docs/operating/setup.md            | MemoryMax=
-            packages/debian/granary.conf   | '# maxmemory'      | packages/debian/granary.service    | '# MemoryMax='
-            """)
-    void eachManifestFollowsTheRule(String configuration, String maxmemory, String manifest, String limit) throws IOException {
-        assertThat(MemoryAdvice.of(bytes(configuration, maxmemory), bytes(manifest, limit))).isNull();
-    }
-
-    /** The size after the beginning of a line. */
-    private static long bytes(String file, String beginning) throws IOException {
-        Matcher size = Pattern.compile("(?mi)^ *" + beginning + " *(\\d+)([mg])").matcher(Files.readString(Path.of("..", file)));
-        assertThat(size.find()).as(beginning + " in " + file).isTrue();
-        return Long.parseLong(size.group(1)) * MEGABYTE * (size.group(2).equalsIgnoreCase("g") ? 1024 : 1);
+    @ValueSource(strings = {"docker-compose.yml", "deploy/kubernetes/granary.conf", "packages/debian/granary.conf"})
+    void noManifestStatesASecondNumber(String file) throws IOException {
+        assertThat(Files.readString(Path.of("..", file))).containsPattern("maxmemory[\\s-]+auto\n");
     }
 
     @Test

@@ -59,7 +59,7 @@ class KubernetesTest {
                 kubernetes.kubectl("delete", "pod", "granary-0");
                 List<SimulatedPod> others = kubernetes.kubelet().pods();
                 kubernetes.edit("statefulset.yaml", "  # updateStrategy:", "  updateStrategy:");
-                kubernetes.edit("granary.conf", "maxmemory 192mb", "maxmemory 100mb");
+                kubernetes.edit("granary.conf", "maxmemory auto", "maxmemory 100mb");
                 kubernetes.apply();
                 try (RunningProgram rollout = kubernetes.startRollout()) {
                     await().atMost(LONG).untilAsserted(() -> assertThat(rollout.printed()).contains("these pods are ready: granary-0\n"));
