@@ -40,6 +40,7 @@ final class NodeProblems {
                 new OlderReplicas(node.copies().replicas(), node.peers().cluster()::view, base.configuration())));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         sources.add(files.problems());
+        sources.add(node.copies().replication().room());
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
     }

@@ -3,6 +3,7 @@ package io.granary.node;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.EventLoops;
+import io.granary.node.replication.SyncRoom;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
 import io.granary.slots.keyspace.HeldLongException;
@@ -54,6 +55,11 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
     /** Starts all other tasks. */
     void start() {
         every(REPLICAS_PERIOD_MS, "replication", node.copies().replicas()::tick);
+        SyncRoom room = node.copies().replication().room();
+        every(SyncRoom.PERIOD_MS, "the room of a replica", () -> {
+            room.tick();
+            node.peers().cluster().unfit(room.isUnfit());
+        });
         every(CERTIFICATES_PERIOD_MS, "certificates", node.base().tls()::tick);
         urgentWhile(node.copies().replicas()::isUrgent);
         every(AOF_PERIOD_MS, "the append-only file", node.copies().appendOnlyFile()::tick);

@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -129,8 +130,19 @@ public final class Cluster implements ClusterServices, AutoCloseable {
                 new SourceAddress(configuration), network, tls, protection, guard,
                 lostSlots::drop, unfinished, broken, pubsub, log, threads);
         events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"), pubsub);
-        settings.onChange(() -> driver.reconfigure(settings.gossip()));
+        settings.onChange(() -> driver.reconfigure(settings).join());
         sendLimit.onChange(() -> driver.sendLimit(sendLimit.value()));
+    }
+
+    /** Sets whether this replica lets siblings with the same data go first in an election. For one thread, which does not wait. */
+    public void unfit(boolean on) {
+        try {
+            if (driver != null && settings.unfit(on)) {
+                var _ = driver.reconfigure(settings);
+            }
+        } catch (RejectedExecutionException _) {
+            // the node stops
+        }
     }
 
     private static List<Path> dataFiles(Configuration configuration) {

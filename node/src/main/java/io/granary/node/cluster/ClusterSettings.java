@@ -2,6 +2,7 @@ package io.granary.node.cluster;
 
 import io.granary.gossip.ClientAddress;
 import io.granary.gossip.GossipSettings;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.node.config.BindAddresses;
 import io.granary.node.config.BindAddresses.BindAddress;
@@ -37,6 +38,7 @@ final class ClusterSettings {
     private final Configuration configuration;
     /** The bus port stays the same when the port for clients changes. */
     private final int busPort;
+    private volatile boolean unfit;
 
     ClusterSettings(Configuration configuration) {
         this.configuration = configuration;
@@ -73,7 +75,19 @@ final class ClusterSettings {
                 TimeUnit.SECONDS.toMillis(number("repl-ping-replica-period")),
                 !configuration.choice("cluster-write-quorum").is("no"),
                 text("cluster-preferred-zone"),
-                (int) number("replica-priority"));
+                priority());
+    }
+
+    private int priority() {
+        int configured = (int) number("replica-priority");
+        return unfit && configured != ReplicaPriority.NEVER ? Integer.MAX_VALUE : configured;
+    }
+
+    /** Sets whether this replica tells the last priority in place of its own. Returns whether that is a change. For one thread. */
+    boolean unfit(boolean on) {
+        boolean changed = on != unfit;
+        unfit = on;
+        return changed;
     }
 
     /** Adds a listener that is called when one of the settings in {@link #gossip} has changed. */

@@ -263,18 +263,19 @@ public final class GossipDriver {
         return answer;
     }
 
-    /** Gives the machine changed settings, and waits until the view shows them. Not for the bus thread. */
-    public void reconfigure(GossipSettings settings) {
+    /** Gives the machine the present settings. The result is complete when the view shows them. */
+    CompletableFuture<Void> reconfigure(ClusterSettings directives) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         run(() -> {
             try {
+                GossipSettings settings = directives.gossip();
                 nodeTimeoutMs = settings.nodeTimeoutMs();
                 handle(new Input.Reconfigured(settings));
             } finally {
                 done.complete(null);
             }
         });
-        done.join();
+        return done;
     }
 
     /** {@code cluster-link-sendbuf-limit}: 0 for none. */

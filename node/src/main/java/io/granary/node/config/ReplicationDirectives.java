@@ -26,8 +26,11 @@ final class ReplicationDirectives {
                     "Seconds that a primary waits for further replicas before a full sync.").effective(),
             number("repl-diskless-sync-max-replicas", 0, Integer.MAX_VALUE, 0,
                     "The number of waiting replicas at which a full sync starts at once; 0 for no number.").effective(),
-            Directive.of("repl-diskless-load", new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled"), "swapdb",
-                    "How a replica takes a full sync. `swapdb`: it loads in memory beside the old data, which it "
+            Directive.of("repl-diskless-load",
+                    new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled", "auto"), "auto",
+                    "How a replica takes a full sync. `auto`: as `swapdb` if the size that the primary announces fits into "
+                            + "`memory-limit` beside the old data, or if there is no limit; otherwise as `disabled`. "
+                            + "`swapdb`: it loads in memory beside the old data, which it "
                             + "serves until the new are complete; needs the memory of both. `disabled`: it stores the "
                             + "snapshot in a file in `dir`, serving the old data meanwhile, and reads it "
                             + "through; when it is whole and fits into memory, it replaces the data and the files of the node, "

@@ -92,7 +92,7 @@ public enum ProblemCode {
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
     /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */
-    MEMORY_SCARCE("Give the node two and a half times its maxmemory and 128 MB more, and room for its largest requests"),
+    MEMORY_SCARCE("Give the node a memory limit and maxmemory auto. If it has both, raise the limit, or lower maxmemory"),
     /** The node has reserved too little address space. Its facts are {@code maxmemory} and {@code reachable-bytes}. */
     MAXMEMORY_UNREACHABLE("Lower maxmemory, or start the node again with it in its configuration and without a limit of virtual memory"),
     /** Its fact is {@code group}. */
@@ -115,6 +115,7 @@ public enum ProblemCode {
     WRITES_THROTTLED("Give the replica the cores and the network of its primary, or add shards. repl-throttle-lag 0 lets it fall behind"),
     /** The node of the problem is the replica. Its facts are {@code maxmemory} and {@code needed-bytes}. */
     REPLICA_SMALL("Give the replica the maxmemory of its primary"),
+    SYNC_NO_ROOM("Give the node more memory, or a dir on a disk with room for its data and repl-diskless-load auto"),
 
     // ---- logins and certificates ----
 

@@ -95,9 +95,15 @@ final class PrimarySettings {
         return servesStale.value();
     }
 
-    /** How to load a snapshot; {@code empty} tells whether this node has no data. */
-    SnapshotIntake.Way loadsHow(boolean empty) {
+    /**
+     * How to load a snapshot.
+     *
+     * @param empty whether this node has no data
+     * @param fits whether the memory is expected to hold the old and the new data
+     */
+    SnapshotIntake.Way loadsHow(boolean empty, boolean fits) {
         return switch (load.value()) {
+            case "auto" -> fits ? SnapshotIntake.Way.BESIDE : SnapshotIntake.Way.BY_FILE;
             case "swapdb" -> SnapshotIntake.Way.BESIDE;
             case "on-empty-db" -> empty ? SnapshotIntake.Way.ONTO_NOTHING : SnapshotIntake.Way.BY_FILE;
             default -> SnapshotIntake.Way.BY_FILE;

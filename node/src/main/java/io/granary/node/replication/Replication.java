@@ -52,6 +52,7 @@ public final class Replication implements AutoCloseable {
     private final NodeCondition condition;
     private final PrimaryConnector connector;
     private final SnapshotIntake intake;
+    private final SyncRoom room;
     private final HistoryIds ids;
     private final Clock clock;
     private final NodeLog log;
@@ -93,7 +94,8 @@ public final class Replication implements AutoCloseable {
         this.faults = faults;
         dataset = new Dataset(keyspace, history, condition, files, ids, clock, log);
         settings = new PrimarySettings(configuration);
-        intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, log);
+        room = new SyncRoom(keyspace, condition, persistence.loading(), settings, faults.threads());
+        intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, room, log);
         settings.onChange(this::refresh);
         settings.onNewCredentials(this::retry);
     }
@@ -112,6 +114,10 @@ public final class Replication implements AutoCloseable {
     /** All data of this node, with their history. */
     public Dataset dataset() {
         return dataset;
+    }
+
+    public SyncRoom room() {
+        return room;
     }
 
     /** The replication log. */

@@ -4,6 +4,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.BytePipe;
 import io.granary.node.network.PrimaryConnector;
+import io.granary.node.snapshot.AnnouncedRdb;
 import io.granary.node.snapshot.LoadNotice;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
@@ -12,11 +13,11 @@ import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.snapshot.StoppableChannel;
-import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Loads the snapshot of a full sync, in the way that {@code repl-diskless-load} demands.
@@ -25,6 +26,9 @@ import java.util.concurrent.TimeUnit;
  * the snapshot in a file and reads it once, to check that it is complete, contains only known types and fits into memory. Then the
  * file takes the place of the old data ({@link Dataset#claim}), and only a shutdown ends its load. This takes disk space instead of memory,
  * and clients wait while the file is loaded. In both ways an incomplete or damaged snapshot changes nothing.
+ *
+ * <p>The size that the primary announces chooses the way. It may be wrong, so each load also watches the memory. A load beside the old data
+ * stops, and the next attempt uses the file. The load of a claimed file waits for memory instead, because the file is the only copy.
  *
  * <p>Clients do not have to wait during the first {@code loading-process-events-interval-bytes} of a load. Redis serves no client
  * while it loads these bytes, so clients of a small database never see the LOADING error and do not expect it. Granary serves the
@@ -43,7 +47,10 @@ final class SnapshotIntake {
     private final PrimaryConnector connector;
     private final PrimarySettings settings;
     private final NodeLog log;
+    private final SyncRoom room;
     private volatile boolean closed;
+    /** Whether the last attempt has run out of memory beside the old data. */
+    private volatile boolean outgrown;
 
     /** Where the new data are stored while they arrive. */
     enum Way {
@@ -72,7 +79,7 @@ final class SnapshotIntake {
 
     SnapshotIntake(
             Keyspace keyspace, Dataset dataset, NodeCondition condition, Persistence persistence, PrimaryConnector connector,
-            PrimarySettings settings, NodeLog log) {
+            PrimarySettings settings, SyncRoom room, NodeLog log) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.dataset = dataset;
@@ -80,6 +87,7 @@ final class SnapshotIntake {
         snapshots = persistence.snapshots();
         this.connector = connector;
         this.settings = settings;
+        this.room = room;
         this.log = log;
     }
 
@@ -95,17 +103,30 @@ final class SnapshotIntake {
             pipe.requireEnd();
             return receiver.loaded(data, rdb);
         };
+        AnnouncedRdb source = new AnnouncedRdb(pipe);
+        // without old data, a file would save no memory
+        Way way = settings.loadsHow(isEmpty(), !outgrown && (isEmpty() || room.fitsBeside(source.memoryBytes())));
+        outgrown = false;
+        room.syncing(true);
         try {
-            return switch (settings.loadsHow(isEmpty())) {
+            return switch (way) {
                 case BESIDE -> {
                     condition.loadingBeside(true);
-                    yield load(pipe, length, LoadNotice.BESIDE, swap);
+                    yield load(withinMemory(source), length, LoadNotice.BESIDE, swap);
                 }
-                case ONTO_NOTHING ->
-                    load(new NoticedSource(pipe, settings.unnoticedBytes(), this::haveClientsWait), length, LoadNotice.NONE, swap);
-                case BY_FILE -> takeByFile(pipe, receiver);
+                case ONTO_NOTHING -> load(
+                        new NoticedSource(withinMemory(source), settings.unnoticedBytes(), this::haveClientsWait), length,
+                        LoadNotice.NONE, swap);
+                case BY_FILE -> takeByFile(source, pipe::hasFailed, receiver);
             };
+        } catch (StoppableChannel.Stopped stopped) {
+            if (closed || pipe.hasFailed()) {
+                throw stopped;
+            }
+            outgrown = way == Way.BESIDE;
+            throw new IOException("the snapshot does not fit beside the old data, because " + condition.budget().shortage(), stopped);
         } finally {
+            room.syncing(false);
             condition.loadingBeside(false);
             condition.loading(false);
         }
@@ -118,6 +139,10 @@ final class SnapshotIntake {
 
     private boolean isEmpty() {
         return keyspace.size() == 0;
+    }
+
+    private ReadableByteChannel withinMemory(ReadableByteChannel source) {
+        return new StoppableChannel(source, room::isUsedUp);
     }
 
     private void haveClientsWait() {
@@ -141,24 +166,18 @@ final class SnapshotIntake {
         }
     }
 
-    private boolean takeByFile(BytePipe pipe, Receiver receiver) throws IOException {
+    private boolean takeByFile(AnnouncedRdb rdb, BooleanSupplier stop, Receiver receiver) throws IOException {
         try (ReceivedFile file = loading.receive()) {
-            file.fill(pipe);
-            ReceivedFile.Content content = file.check(keyspace.numbers()::hasInFile, pipe::hasFailed);
+            file.fill(file.isInMemory() ? withinMemory(rdb) : rdb);
+            ReceivedFile.Content content = file.check(keyspace.numbers()::hasInFile, stop);
             try (ReadableByteChannel source = file.open()) {
-                if (Math.max(content.memoryBytes(), file.length()) < settings.unnoticedBytes()) {
-                    return load(new StoppableChannel(source, pipe::hasFailed), file.length(), LoadNotice.NONE, receiver::loaded);
+                if (Math.max(content.leastBytes(), file.length()) < settings.unnoticedBytes()) {
+                    return load(new StoppableChannel(source, stop), file.length(), LoadNotice.NONE, receiver::loaded);
                 }
-                requireRoom(content.memoryBytes());
+                // a node without data risks nothing with the low estimate
+                room.requireInstead(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
                 return replaceBy(file, content, source, receiver);
             }
-        }
-    }
-
-    private void requireRoom(long bytes) throws IOException {
-        long moreBytes = bytes - keyspace.usedMemory();
-        if (bytes > keyspace.memory().size() || moreBytes > 0 && !condition.budget().hasRoom(moreBytes)) {
-            throw new IOException("the data take at least " + HumanBytes.of(bytes) + ", and do not fit into the memory of this node");
         }
     }
 
@@ -189,7 +208,7 @@ final class SnapshotIntake {
                 return false;
             }
         }
-        return load(new StoppableChannel(source, () -> closed), length, LoadNotice.WAIT, (data, _) -> {
+        return load(new StoppableChannel(source, () -> !room.await(() -> closed)), length, LoadNotice.WAIT, (data, _) -> {
             dataset.fill(data);
             return true;
         });

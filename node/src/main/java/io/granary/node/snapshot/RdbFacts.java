@@ -28,11 +28,13 @@ final class RdbFacts {
     private long offset = NONE;
     private long streamDatabase = NONE;
     private long sourceVersion;
+    private long usedMemory = NONE;
 
     void add(String name, NativeBytes value) {
         String text = value.text(SHOWN_CHARS_MAX);
         switch (name) {
             case "redis-ver", "valkey-ver" -> producer = text.replaceAll("[^ -~]", "?");
+            case "used-mem" -> usedMemory = number(text);
             case "repl-id" -> replicationId = text.matches(REPLICATION_ID) ? text : null;
             case "repl-offset" -> offset = number(text);
             case "repl-stream-db" -> streamDatabase = number(text);
@@ -74,6 +76,11 @@ final class RdbFacts {
     /** The highest version of a change for a source; 0 if there is none. */
     long sourceVersion() {
         return sourceVersion;
+    }
+
+    /** The bytes that the writer has used; negative if it does not tell them. */
+    long usedMemory() {
+        return usedMemory;
     }
 
     /** See {@link OpenImports}. */

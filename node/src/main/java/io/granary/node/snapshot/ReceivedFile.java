@@ -1,15 +1,19 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.system.HumanBytes;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.disk.Disk;
+import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -24,6 +28,15 @@ public final class ReceivedFile implements AutoCloseable {
     private static final long SYNC_BYTES = 4 << 20;
     /** What a key takes at least beside its name and its value: the head of its record, and its place in a table. */
     private static final int BYTES_OF_KEY = 12;
+    /** The same with an expiry, and in a table that has just grown. */
+    private static final int BYTES_OF_KEY_MOST = 32;
+    /** The size of a string is rounded up by about this part. */
+    private static final int ROUNDING_PARTS = 16;
+    /** A value of another type takes up to so many times its bytes, for its trees and tables. */
+    private static final int COLLECTION_FACTOR = 4;
+    /** The file leaves a part of the disk to the append-only file and the nodes file. */
+    private static final int FREE_PARTS = 20;
+    private static final long FREE_BYTES_MAX = 64 << 20;
 
     private final Disk disk;
     private final Path path;
@@ -32,15 +45,41 @@ public final class ReceivedFile implements AutoCloseable {
     /**
      * What a checked file contains.
      *
-     * @param memoryBytes a low estimate of the memory for its keys
+     * @param leastBytes a low estimate of the memory for its keys
+     * @param mostBytes a high one
      * @param point its replication ID and offset; null if it has none
      * @param ownedSlots see {@link ShadowLoad#ownedSlots}
      */
-    public record Content(long memoryBytes, @Nullable ReplicationPoint point, SlotSet ownedSlots) {}
+    public record Content(long leastBytes, long mostBytes, @Nullable ReplicationPoint point, SlotSet ownedSlots) {}
 
     ReceivedFile(Disk disk, Path path) {
         this.disk = disk;
         this.path = path;
+    }
+
+    /** Whether the file takes memory, as on a tmpfs. */
+    public boolean isInMemory() {
+        return disk.isMemory(folder());
+    }
+
+    /** Why a file of this length cannot take the place of memory; empty if it can. */
+    public String lackOfRoom(long bytes) {
+        try {
+            return !Files.isWritable(folder()) ? "it cannot write to " + folder()
+                    : isInMemory() ? "the files of " + folder() + " count as memory"
+                    : spareBytes() < bytes ? "its disk has no room for " + HumanBytes.of(bytes) : "";
+        } catch (IOException failure) {
+            return "its disk fails: " + DiskReason.of(failure);
+        }
+    }
+
+    private long spareBytes() throws IOException {
+        Disk.Space space = disk.space(folder());
+        return space.usableBytes() - Math.min(FREE_BYTES_MAX, space.totalBytes() / FREE_PARTS);
+    }
+
+    private Path folder() {
+        return Objects.requireNonNull(path.getParent());
     }
 
     /** Stores all bytes of a source. They are on disk afterwards. */
@@ -56,6 +95,9 @@ public final class ReceivedFile implements AutoCloseable {
                 if (length - synced >= SYNC_BYTES) {
                     file.sync();
                     synced = length;
+                    if (spareBytes() < 0) {
+                        throw new IOException("the disk of this node is nearly full");
+                    }
                 }
             }
             file.sync();
@@ -81,7 +123,7 @@ public final class ReceivedFile implements AutoCloseable {
                 throw new IOException("there are bytes after the end of the RDB");
             }
         }
-        return new Content(survey.bytes, survey.facts.replication(), survey.facts.ownedSlots());
+        return new Content(survey.leastBytes, survey.mostBytes, survey.facts.replication(), survey.facts.ownedSlots());
     }
 
     /** Gives the file its final name, which is on disk afterwards. */
@@ -98,14 +140,19 @@ public final class ReceivedFile implements AutoCloseable {
     private static final class Survey implements RdbVisitor {
 
         private final RdbFacts facts = new RdbFacts();
-        private long bytes;
+        private long leastBytes;
+        private long mostBytes;
 
         @Override
         public void value(RdbEntry entry) throws IOException {
-            bytes += BYTES_OF_KEY + entry.key().length();
+            long name = entry.key().length();
+            boolean string = entry.value().type() == ValueType.STRING;
+            long value = 0;
             do {
-                bytes += entry.value().bytes().length();
+                value += entry.value().bytes().length();
             } while (entry.value().nextPart());
+            leastBytes += BYTES_OF_KEY + name + value;
+            mostBytes += BYTES_OF_KEY_MOST + name + (string ? value + value / ROUNDING_PARTS : value * COLLECTION_FACTOR);
         }
 
         @Override

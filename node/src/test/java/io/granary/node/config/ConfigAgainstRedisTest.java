@@ -105,7 +105,7 @@ class ConfigAgainstRedisTest {
         try (RedisServer redis = start(OF_OUR_OWN)) {
             Map<String, String> theirs = get(redis, "*");
             ours = Configuration.of("--bind", "127.0.0.1", "--port", theirs.get("port"), "--dir", folder.toString(),
-                    "--io-threads", "1");
+                    "--io-threads", "1", "--repl-diskless-load", "swapdb");
             Map<String, String> mine = ours.matching(List.of("*"));
             // The first one is hidden since 7.2. The others depend on the limits of the machine and on the build of redis-server.
             theirs.keySet().removeAll(Set.of("aof-disable-auto-gc", "maxclients", "jemalloc-bg-thread"));
@@ -133,7 +133,7 @@ class ConfigAgainstRedisTest {
         List<String> arguments = new ArrayList<>(List.of(OF_OUR_OWN));
         arguments.addAll(List.of("--enable-protected-configs", "no"));
         try (RedisServer redis = start(arguments.toArray(String[]::new))) {
-            ours = Configuration.of("--dir", folder.toString(), "--io-threads", "1");
+            ours = Configuration.of("--dir", folder.toString(), "--io-threads", "1", "--repl-diskless-load", "swapdb");
             SoftAssertions softly = new SoftAssertions();
             for (String name : new TreeSet<>(get(redis, "*").keySet())) {
                 if (!UNTRIED.contains(name)) {

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.resp.CliText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -108,6 +110,41 @@ class LoadingReplicaTest {
         Pause.ms(1000);
         assertThat(replica.view().myself().isPrimary()).isFalse();
         DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
+    }
+
+    @Simulated
+    void aLoadWithoutMemoryKeepsItsClaimAndWaits() {
+        valueBytes = 50_000;
+        beginSecondLoad("--appendonly", "no", "--rdbcompression", "no");
+        assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "256kb")).isTrue();
+        awaitProblem("cannot finish the load");
+        primary.kill();
+        primary.start();
+        DurableCluster.awaitLogged("becomes a primary when it has loaded", 0);
+
+        assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "0")).isTrue();
+        requireAllKeys();
+    }
+
+    @Simulated
+    void itWarnsBeforeASyncFindsNoRoom() {
+        valueBytes = 250_000;
+        beginFirstLoad("--appendonly", "no", "--repl-diskless-load", "auto");
+        cluster.awaitCountedReplicas();
+        assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "9mb")).isTrue();
+        replica.disk().full(true);
+        awaitProblem("its disk has no room");
+
+        replica.disk().full(false);
+        cluster.await("the warning ends", () -> !problems().contains("sync-no-room"));
+    }
+
+    private void awaitProblem(String text) {
+        cluster.await("R1 says: " + text, () -> problems().contains(text));
+    }
+
+    private String problems() {
+        return CliText.of(OneRequest.reply(replica.port(), "PROBLEMS"));
     }
 
     private void emptyTheReceivedFile() throws IOException {

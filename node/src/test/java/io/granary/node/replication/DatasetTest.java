@@ -224,7 +224,7 @@ class DatasetTest {
     void aLinkThatCountsNoMoreChangesNothing() {
         putKey();
         dataset.restore(FILE, true);
-        ReceivedFile.Content content = new ReceivedFile.Content(0, FILE, SlotSet.EMPTY);
+        ReceivedFile.Content content = new ReceivedFile.Content(0, 0, FILE, SlotSet.EMPTY);
         assertThat(dataset.claim(() -> false, null, content, new Handshake.Step.FullSync(given(9), 5))).isFalse();
         assertThat(dataset.goesOn(() -> false, given(9))).isFalse();
         assertThat(keyspace.size(0)).isEqualTo(1);

@@ -39,7 +39,7 @@ final class Advice {
     private static final Set<ProblemCode> WITH_OWN_REMEDY = Set.of(ProblemCode.HALTED, ProblemCode.SHUTTING_DOWN, AOF_FAILED,
             ProblemCode.FAILOVER_WAITS, ProblemCode.SAVE_FAILED, NODES_FILE_FAILED, ProblemCode.REWRITE_FAILED, ProblemCode.MEMORY_SCARCE,
             ProblemCode.MAXMEMORY_UNREACHABLE, ProblemCode.GROUP_FULL, ProblemCode.WRITES_THROTTLED, ProblemCode.REPLICA_SMALL,
-            ProblemCode.SHARED_STATE_UNSAVED, ProblemCode.OTHER_SITE_UNPAIRED);
+            ProblemCode.SHARED_STATE_UNSAVED, ProblemCode.OTHER_SITE_UNPAIRED, ProblemCode.SYNC_NO_ROOM);
     /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
@@ -320,14 +320,15 @@ final class Advice {
         List<NodeReport> nodes = limited ? survey.answering() : List.of(full);
         long most = nodes.stream().mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
         double wanted = Math.ceil(most * MORE / MB) * MB;
-        long fitting = nodes.stream().mapToLong(Advice::machineBytes).map(MemoryAdvice::fittingLimit).min().orElse(0);
+        long fitting = nodes.stream().map(Advice::memory).mapToLong(MemoryAdvice::fittingBytes).min().orElse(0);
         double limit = fitting < most * NOTICEABLY_MORE ? wanted : Math.min(wanted, (double) (fitting - fitting % MB));
         String command = "CONFIG SET maxmemory " + mb(limit);
         return beforeLimit(nodes, limit) + (limited ? survey.command("call", command) : only(full, command));
     }
 
     private static String beforeLimit(List<NodeReport> nodes, double maxMemory) {
-        return largerMachines(nodes, (double) MemoryAdvice.neededBytes((long) maxMemory)).orElse("If the machine has free memory, run ");
+        long needed = nodes.stream().mapToLong(node -> memory(node).neededBytes((long) maxMemory)).max().orElse(0);
+        return largerMachines(nodes, (double) needed).orElse("If the machine has free memory, run ");
     }
 
     private Remedy largerBuffers(NodeReport primary, NodeProblem problem) {
@@ -340,15 +341,16 @@ final class Advice {
 
     /** The step before a command, if the system would kill some of the nodes with the new setting. */
     private static Optional<String> largerMachines(List<NodeReport> nodes, double neededBytes) {
-        List<NodeReport> small = nodes.stream().filter(node -> machineBytes(node) < neededBytes).toList();
+        List<NodeReport> small = nodes.stream().filter(node -> memory(node).memoryBytes() < neededBytes).toList();
         return small.isEmpty() ? Optional.empty()
                 : Optional.of("First give " + Phrases.addresses(small) + " a machine or container with " + mb(neededBytes) + ", then run ");
     }
 
     /** The memory of a node's machine or container. A node that does not tell it has no known bound. */
-    private static long machineBytes(NodeReport node) {
-        long bytes = node.info().number("total_system_memory");
-        return bytes > 0 ? bytes : Long.MAX_VALUE;
+    private static MemoryAdvice memory(NodeReport node) {
+        long limit = node.info().number("memory_limit");
+        long machine = node.info().number("total_system_memory");
+        return new MemoryAdvice(limit > 0 ? limit : machine > 0 ? machine : Long.MAX_VALUE, limit > 0);
     }
 
     private static String mb(double bytes) {

@@ -240,6 +240,8 @@ class ServiceTest {
                 .endsWith(". If the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 120mb");
         assertThat(twoPrimaries(full + machine(1000), full + machine(370)).service().text())
                 .endsWith(". First give b:7002 a machine or container with 488mb, then run granary call a:7001 CONFIG SET maxmemory 144mb");
+        String limited = full + machine(1000) + "\r\nmemory_limit:" + (300 << 20);
+        assertThat(twoPrimaries(limited, limited).service().text()).endsWith("CONFIG SET maxmemory 120mb");
     }
 
     @Test

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The judgement of a replica for all mechanisms that act without an operator: whether it may replace a primary that still runs, and whether
- * writers wait for it. Elections and the write quorum do not ask, because they protect acknowledged writes.
+ * writers wait for it. Elections and the write quorum do not ask, because they protect acknowledged writes. For
+ * elections, a replica judges itself ({@code SyncRoom}), which only decides between equal data.
  *
  * <p>A replica's disk is compared with that of its primary, which must have waited twice as long. A node remembers its longest wait for a
  * while. So two slow disks cause no failover, and each further one needs a wait that is twice as long as the one before.
