@@ -30,6 +30,8 @@ public record MemoryAdvice(long memoryBytes, boolean limited) {
             MemoryAdvice advice = maxmemory.value() == 0 ? null : against(maxmemory.value(), budget, Machine.memoryBytes());
             if (advice != null) {
                 log.warning(advice.warning(maxmemory.value()));
+            } else if (maxmemory.isAuto() && !budget.isLimited()) {
+                log.warning("maxmemory auto has no effect, because the node has no memory limit. Set memory-limit, or limit its container");
             }
         };
         check.run();

@@ -51,6 +51,8 @@ class MemoryAdviceTest {
             assertThat(node.log()).containsOnlyOnce("maxmemory does not fit");
             assertThat(client.ask("CONFIG", "SET", "maxmemory", all).text()).isEqualTo("OK");
             assertThat(node.log().split("maxmemory does not fit", -1)).hasSize(3);
+            assertThat(client.ask("CONFIG", "SET", "maxmemory", "auto").text()).isEqualTo("OK");
+            assertThat(node.log()).contains("maxmemory auto has no effect");
         }
     }
 }

@@ -342,8 +342,9 @@ final class Advice {
     /** The step before a command, if the system would kill some of the nodes with the new setting. */
     private static Optional<String> largerMachines(List<NodeReport> nodes, double neededBytes) {
         List<NodeReport> small = nodes.stream().filter(node -> memory(node).memoryBytes() < neededBytes).toList();
+        String what = small.stream().anyMatch(node -> memory(node).limited()) ? " a memory limit of " : " a machine or container with ";
         return small.isEmpty() ? Optional.empty()
-                : Optional.of("First give " + Phrases.addresses(small) + " a machine or container with " + mb(neededBytes) + ", then run ");
+                : Optional.of("First give " + Phrases.addresses(small) + what + mb(neededBytes) + ", then run ");
     }
 
     /** The memory of a node's machine or container. A node that does not tell it has no known bound. */
