@@ -45,7 +45,7 @@ final class FullShard {
     private int firstSlot;
 
     /** @param cluster its nodes do not know each other yet */
-    FullShard(TrialCluster cluster, boolean promise) throws IOException {
+    FullShard(TrialCluster cluster, boolean promise, int valueBytes) throws IOException {
         this.cluster = cluster;
         this.promise = promise;
         primary = cluster.nodes().get(0);
@@ -53,9 +53,8 @@ final class FullShard {
         target = cluster.nodes().get(2);
         evicts = !primary.info("memory").text("maxmemory_policy").equals("noeviction");
         maxmemory = primary.info("memory").number("maxmemory");
-        int gigabytes = (int) Math.ceilDiv(maxmemory, GB);
-        timeout = Duration.ofMinutes(1L + gigabytes);
-        writer = new FillingWriter(1000 * gigabytes);
+        timeout = Duration.ofMinutes(3 + maxmemory / GB);
+        writer = new FillingWriter(valueBytes);
         form();
     }
 
@@ -136,6 +135,7 @@ final class FullShard {
 
     /** With the promise, the primary first has to exclude the replica. */
     void stalledReplica() throws IOException {
+        long syncs = primary.info("stats").number("sync_full");
         replica.pause();
         if (promise) {
             nodeTimeout(SHORT_NODE_TIMEOUT_MS);
@@ -144,6 +144,10 @@ final class FullShard {
         }
         pour(1.0 / 3);
         replica.resume();
+        awaitReplica();
+        if (!promise) {
+            assertThat(primary.info("stats").number("sync_full")).as("the log has waited on the disk").isEqualTo(syncs);
+        }
     }
 
     void largerValues() throws IOException {

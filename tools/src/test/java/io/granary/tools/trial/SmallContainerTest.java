@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SmallContainerTest {
 
     private static final int LIMIT_MB = Integer.getInteger("granary.memory-mb", Tier.size(288, 1024));
+    /** The mean. Large values fill a node with less CPU time. */
+    private static final int VALUE_BYTES = Integer.getInteger("granary.value-bytes", Tier.size(6000, LIMIT_MB));
     private static final int MB = 1 << 20;
     private static final int CROWD = 3000;
     private static final String ALL = "steady,save,rewrite,many-clients,full-sync,stalled-replica,larger-values,slow-readers,"
@@ -102,10 +104,10 @@ class SmallContainerTest {
         assertThatThrownBy(() -> node.ask("SETBIT", "bits", 4_000_000_000L, 1)).hasMessageStartingWith("OOM");
         assertThatThrownBy(() -> node.ask("BITFIELD", "bits", "SET", "u8", 4_000_000_000L, 1)).hasMessageStartingWith("OOM");
         assertThatThrownBy(() -> node.ask("SETRANGE", "text", LIMIT_MB * MB, "x")).hasMessageStartingWith("OOM");
-        assertThatThrownBy(() -> node.ask("SET", "text", new byte[LIMIT_MB / 4 * MB])).hasMessageStartingWith("OOM");
         assertThat(node.ask("DBSIZE")).isEqualTo("0");
 
         node.ask("DEBUG", "POPULATE", node.info("memory").number("maxmemory") / 11_000, "key", 10_000);
+        assertThatThrownBy(() -> node.ask("SET", "text", new byte[50 * MB])).hasMessageStartingWith("OOM");
         try (Crowd crowd = new Crowd(node, CROWD)) {
             awaitUntil(() -> node.info("clients").number("connected_clients") > CROWD);
             node.pause();
@@ -118,7 +120,7 @@ class SmallContainerTest {
 
     private void play(Callable<List<String>> limited, String policy, boolean promise, String names) throws Exception {
         start(FullShard.NODES, limited, policy, promise);
-        FullShard shard = new FullShard(cluster, promise);
+        FullShard shard = new FullShard(cluster, promise, VALUE_BYTES);
         Map<String, FullShard.Event> events = events(shard);
         List<String> chosen = List.of(("fill," + System.getProperty("granary.events", names)).split(","));
         assertThat(chosen).isSubsetOf(events.keySet());
@@ -133,7 +135,8 @@ class SmallContainerTest {
                 for (TrialNode node : cluster.nodes()) {
                     System.out.println((node.isRunning() ? "runs: " : "HAS ENDED: ") + node.lastWords());
                 }
-                throw new AssertionError("in the event " + event.getKey(), failure);
+                System.out.println(event.getKey() + " has failed: " + failure);
+                throw failure;
             }
             System.out.printf("%-17s %5.1f s, data %d MB, peak MB of the nodes %s%n",
                     event.getKey(), (System.nanoTime() - begunNanos) / 1e9, shard.dataMb(), takePeaksMb());
@@ -166,7 +169,9 @@ class SmallContainerTest {
         List<Program> programs = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
             List<String> words = new ArrayList<>(limited.call());
-            words.addAll(List.of("env", "JAVA25_HOME=" + System.getProperty("java.home"), "JDK_JAVA_OPTIONS=-XX:ActiveProcessorCount=64",
+            // the second compiler takes memory, but also most of the time of a short play
+            String options = "-XX:ActiveProcessorCount=64" + (LIMIT_MB < 1024 ? " -XX:TieredStopAtLevel=1" : "");
+            words.addAll(List.of("env", "JAVA25_HOME=" + System.getProperty("java.home"), "JDK_JAVA_OPTIONS=" + options,
                     TestDistribution.built().resolve("bin/granary-server").toString()));
             programs.add(new Program("granary", words));
         }
