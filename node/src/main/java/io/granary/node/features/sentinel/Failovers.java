@@ -32,7 +32,7 @@ final class Failovers {
 
     /** After this time, the cluster gives up a manual failover. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final String NO_REPLICA = "NOGOODSLAVE No suitable replica to promote";
+    static final String NO_REPLICA = "NOGOODSLAVE No suitable replica to promote";
 
     private final NodeConnector nodes;
     private final Clock clock;

@@ -25,14 +25,24 @@ record Outlook(
         return replicas.getOrDefault(server, List.of());
     }
 
-    /** How many primaries have to agree to a failover. */
+    /** How many voters have to agree to a failover. */
     int quorum() {
-        return view.size() / 2 + 1;
+        return view.voters().quorum();
     }
 
-    /** Whether this node reaches so many primaries. */
+    /** Whether this node reaches so many voters. */
     boolean hasQuorum() {
-        return view.ok() || view.nodes().stream().filter(node -> !isSilent(node) && !view.ownedBy(node).isEmpty()).count() >= quorum();
+        return view.ok() || view.voters().isMajority(view::reaches);
+    }
+
+    /** Whether it would still do so after the failure of an owner, which takes its own vote with it. */
+    boolean hasQuorumWithout(NodeView owner) {
+        return view.voters().isMajority(voter -> !voter.equals(owner.id()) && view.reaches(voter));
+    }
+
+    /** Whether a replica of an owner answers, and would ask for votes. */
+    boolean hasCandidate(NodeView owner) {
+        return view.replicasOf(owner.id()).stream().anyMatch(replica -> !isSilent(replica) && !replica.is(NodeFlag.NOFAILOVER));
     }
 
     /** Sentinel's {@code s_down}. A node without a quorum cannot know whether the other nodes have replaced the owner. */

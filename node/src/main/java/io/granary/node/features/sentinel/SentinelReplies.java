@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ final class SentinelReplies {
 
     private static final List<String> HELP = List.of(
             "SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-            "CKQUORUM <master-name>", "    Check if this node reaches the majority of the primaries that a failover needs.",
+            "CKQUORUM <master-name>", "    Check if the other voters could elect a replica if the master failed now.",
             "FAILOVER <master-name> [COORDINATED]", "    Let a replica take over without a loss of writes.",
             "GET-MASTER-ADDR-BY-NAME <master-name>", "    Return the ip and port number of the master with that name.",
             "MASTER <master-name>", "    Show the state and info of the specified master.",
@@ -96,7 +97,7 @@ final class SentinelReplies {
         }
         switch (subcommand) {
             case "master", "primary" -> server(name, place, now, reply);
-            case "ckquorum" -> checkQuorum(now, reply);
+            case "ckquorum" -> checkQuorum(Objects.requireNonNull(now.owners().get(name)), now, reply);
             case "sentinels" -> {
                 reply.array(now.sentinels().size());
                 now.sentinels().forEach(other -> instance(
@@ -120,14 +121,16 @@ final class SentinelReplies {
                 "slave-repl-offset", place.node().offset(), "replica-announced", 1);
     }
 
-    /** The primaries of the cluster vote, whether they answer as Sentinels or not. */
-    private static void checkQuorum(Outlook now, ReplyWriter reply) {
+    /** The voters of the cluster count, whether they answer as Sentinels or not. */
+    private static void checkQuorum(NodeView owner, Outlook now, ReplyWriter reply) {
         String usable = (1 + now.sentinels().stream().filter(other -> !Outlook.isSilent(other.node())).count()) + " usable Sentinels. ";
-        if (now.hasQuorum()) {
-            reply.status("OK " + usable + "Quorum and failover authorization can be reached");
-        } else {
+        if (!now.hasQuorumWithout(owner)) {
             reply.error("NOQUORUM " + usable + "Not enough available Sentinels to reach the specified quorum for this master."
                     + " Not enough available Sentinels to reach the majority and authorize a failover");
+        } else if (!now.hasCandidate(owner)) {
+            reply.error(Failovers.NO_REPLICA);
+        } else {
+            reply.status("OK " + usable + "Quorum and failover authorization can be reached");
         }
     }
 

@@ -50,7 +50,7 @@ class SentinelClientsTest {
             SENTINEL MASTERS;SENTINEL MASTER mymaster;SENTINEL SENTINELS mymaster;SENTINEL REPLICAS mymaster;SENTINEL SLAVES mymaster
             SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;sentinel get-master-addr-by-name MYMASTER;SENTINEL MASTER x;SENTINEL SENTINELS x
             SENTINEL;SENTINEL MASTER;SENTINEL MASTERS x;SENTINEL x;ROLE;ROLE x;INFO replication;GET key;SELECT 0
-            SENTINEL CKQUORUM mymaster;SENTINEL CKQUORUM x;SENTINEL CKQUORUM;SENTINEL FAILOVER mymaster;SENTINEL FAILOVER x;\
+            SENTINEL CKQUORUM x;SENTINEL CKQUORUM;SENTINEL FAILOVER mymaster;SENTINEL FAILOVER x;\
             SENTINEL FAILOVER
             PING;PING a;PING a b;AUTH x;AUTH a b;AUTH a b c;AUTH default x;CLIENT;CLIENT x;CLIENT SETNAME a;CLIENT SETINFO LIB-NAME a
             HELLO;HELLO 4;HELLO x;HELLO 3 x;HELLO 3 SETNAME;HELLO 3 AUTH a b;HELLO 2 AUTH default x SETNAME a
@@ -112,6 +112,33 @@ class SentinelClientsTest {
                 for (ClientProgram program : programs.values()) {
                     program.close();
                 }
+            }
+        }
+    }
+
+    @Test
+    void threeNodesLoseNoJobWhileTheirPrimariesAreKilled() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
+                1, 2, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-replica-exclusion", "yes")) {
+            Sentinels.nameVoters(cluster);
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            String ports = sentinels.ports().values().stream().map(String::valueOf).collect(Collectors.joining(","));
+            try (ClientProgram sidekiq = new ClientProgram(Programs.find("ruby").toString(), "sidekiq-jobs.rb", ports);
+                    ClientProgram ioredis = ioredis("ioredis-sentinel.js", ports)) {
+                List<ClientProgram> both = List.of(sidekiq, ioredis);
+                both.forEach(ClientProgram::awaitMoreUnits);
+                for (int kills = 0; kills < 2; kills++) {
+                    EmbeddedNode victim = changes.owner();
+                    await().atMost(TIMEOUT).until(() -> replies(victim.port(), "INFO replication").contains("write_quorum_replicas:2"));
+                    victim.stop();
+                    both.forEach(ClientProgram::awaitMoreUnits);
+                    sentinels.restart(victim);
+                    await().atMost(TIMEOUT).until(() -> !victim.view().myself().isPrimary() && victim.isInSync());
+                }
+                int port = sentinels.standalone().get(changes.owner());
+                requireJobs(port, "queue:kept", sidekiq.done());
+                requireJobs(port, "ioredis", ioredis.done());
             }
         }
     }

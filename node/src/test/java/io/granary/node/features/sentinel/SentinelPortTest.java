@@ -134,15 +134,14 @@ class SentinelPortTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
             Sentinels sentinels = Sentinels.open(cluster);
             int port = sentinels.ports().get(cluster.node(2));
-            await().until(() -> ask(port, QUORUM)
-                    .equals(List.of("OK 3 usable Sentinels. Quorum and failover authorization can be reached")));
+            await().until(() -> ask(port, "INFO").getFirst().contains("sentinels=3"));
+            assertThat(ask(port, QUORUM)).containsExactly("NOGOODSLAVE No suitable replica to promote");
             assertThat(ask(port, FAILOVER)).containsExactly("NOGOODSLAVE No suitable replica to promote");
             String master = "master mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0));
             try (Connection subscriber = Connection.raw(port)) {
                 subscriber.request("PSUBSCRIBE", "[-+][so]down").frame();
                 cluster.node(0).pause();
                 assertThat(eventsUntil(subscriber, "+odown")).startsWith("+sdown " + master).endsWith("+odown " + master + " #quorum 2/2");
-                assertThat(ask(port, QUORUM).getFirst()).startsWith("OK 2 usable");
                 cluster.node(0).resume();
                 assertThat(eventsUntil(subscriber, "-odown")).endsWith("-sdown " + master, "-odown " + master);
             }
@@ -152,6 +151,43 @@ class SentinelPortTest {
             int alone = sentinels.ports().get(cluster.node(0));
             await().until(() -> ask(alone, QUORUM).getFirst().startsWith("NOQUORUM 1 usable Sentinels. Not enough"));
             assertThat(ask(alone, "SENTINEL", "PRIMARY", "mymaster")).containsSequence("flags", "s_down,master");
+        }
+    }
+
+    private static void awaitQuorum(int port, String beginning) {
+        await().untilAsserted(() -> assertThat(ask(port, QUORUM).getFirst()).startsWith(beginning));
+    }
+
+    @Simulated
+    @Tag("system")
+    void oneShardHasAQuorumOnlyWithThreeRunningVoters() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2, "--cluster-node-timeout", "1000")) {
+            int port = Sentinels.open(cluster).ports().get(cluster.node(1));
+            awaitQuorum(port, "NOQUORUM 3 usable");
+            Sentinels.nameVoters(cluster);
+            awaitQuorum(port, "OK 3 usable Sentinels. Quorum and failover authorization can be reached");
+            assertThat(ask(port, "SENTINEL", "MASTERS")).containsSequence("quorum", "2");
+
+            cluster.node(2).pause();
+            awaitQuorum(port, "NOQUORUM 2 usable");
+            assertThat(ask(port, "SENTINEL", "MASTERS")).as("the owner still serves").containsSequence("flags", "master");
+            cluster.node(2).resume();
+            awaitQuorum(port, "OK 3 usable");
+            cluster.nodes().forEach(node -> set(node, "cluster-replica-no-failover", "yes"));
+            awaitQuorum(port, "NOGOODSLAVE");
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void threeShardsHaveAQuorumOnlyWithBothOtherOwners() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
+                3, 1, "--cluster-node-timeout", "1000", "--cluster-require-full-coverage", "no")) {
+            int port = Sentinels.open(cluster).ports().get(cluster.node(2));
+            awaitQuorum(port, "OK 6 usable");
+            String shard = cluster.node(1).view().myself().shard();
+            cluster.nodes().stream().filter(node -> node.view().myself().shard().equals(shard)).toList().forEach(EmbeddedNode::pause);
+            awaitQuorum(port, "NOQUORUM 4 usable");
         }
     }
 
