@@ -38,7 +38,7 @@ public final class Chaos implements AutoCloseable {
         random = new SplittableRandom(seed);
         endNanos = System.nanoTime() + time.toNanos();
         shards = cluster.shards();
-        if (cluster.nodes().size() > shards) {
+        if (cluster.hasReplicas()) {
             kinds.addAll(List.of(Fault.KILL, Fault.PAUSE, Fault.ISOLATE, Fault.FAILOVER));
         } else {
             kinds.add(Fault.PAUSE);

@@ -69,9 +69,7 @@ final class GranaryExtension implements BeforeEachCallback, ParameterResolver {
     @SuppressWarnings("deprecation") // JUnit 5 has no other method
     private static TestCluster own(Class<?> type, ExtensionContext owner) {
         GranaryTest wanted = AnnotationSupport.findAnnotation(type, GranaryTest.class).orElseThrow();
-        Started started = owner.getStore(STORE).getOrComputeIfAbsent(
-                type, _ -> new Started(TestCluster.start(wanted.primaries(), wanted.replicasEach(), wanted.directives())),
-                Started.class);
+        Started started = owner.getStore(STORE).getOrComputeIfAbsent(type, _ -> new Started(TestCluster.start(wanted)), Started.class);
         return Objects.requireNonNull(started).cluster();
     }
 

@@ -31,6 +31,12 @@ public @interface GranaryTest {
     /** The number of replicas of each primary. */
     int replicasEach() default 1;
 
+    /** Whether the first three nodes vote, whatever their roles. Then one or two primaries are enough for a failover. */
+    boolean voters() default false;
+
+    /** Whether the first two nodes vote together with a further node that has no data. */
+    boolean witness() default false;
+
     /** Further arguments for every node, as on the command line. */
     String[] directives() default {};
 }

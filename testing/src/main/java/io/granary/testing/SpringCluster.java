@@ -1,6 +1,5 @@
 package io.granary.testing;
 
-import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -16,7 +15,7 @@ import org.springframework.util.ClassUtils;
  * The cluster of a Spring context: a bean, and another one that connects Spring Boot to it. The cluster ends with the context. Spring uses
  * the same context for all test classes that want the same, so they share the cluster, too. Beans of the test go before these.
  */
-record SpringCluster(int primaries, int replicasEach, List<String> directives) implements ContextCustomizer {
+record SpringCluster(GranaryTest wanted) implements ContextCustomizer {
 
     private static final String CLUSTER = "granaryTestCluster";
     private static final String DETAILS = "granaryConnectionDetails";
@@ -28,8 +27,7 @@ record SpringCluster(int primaries, int replicasEach, List<String> directives) i
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
         BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
-        registry.registerBeanDefinition(CLUSTER, bean(TestCluster.class, () -> TestCluster.start(
-                primaries, replicasEach, directives.toArray(String[]::new))));
+        registry.registerBeanDefinition(CLUSTER, bean(TestCluster.class, () -> TestCluster.start(wanted)));
         ClassLoader loader = context.getClassLoader();
         if (ClassUtils.isPresent(DATA_REDIS_DETAILS, loader)) {
             register(registry, beans, GranaryConnectionDetails.class, GranaryConnectionDetails::new);

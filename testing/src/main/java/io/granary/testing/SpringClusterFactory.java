@@ -13,7 +13,6 @@ final class SpringClusterFactory implements ContextCustomizerFactory {
     @Override
     public @Nullable ContextCustomizer createContextCustomizer(Class<?> test, List<ContextConfigurationAttributes> attributes) {
         GranaryTest wanted = TestContextAnnotationUtils.findMergedAnnotation(test, GranaryTest.class);
-        return wanted == null ? null
-                : new SpringCluster(wanted.primaries(), wanted.replicasEach(), List.of(wanted.directives()));
+        return wanted == null ? null : new SpringCluster(wanted);
     }
 }

@@ -89,7 +89,13 @@ public final class TestCluster implements AutoCloseable {
         List<String> given = plan.directives();
         String[] directives = given.contains("--cluster-node-timeout") ? given.toArray(String[]::new)
                 : concat(given, "--cluster-node-timeout", NODE_TIMEOUT_MS);
-        return new TestCluster(ClusterPlan.of(plan.primaries(), plan.replicasEach(), directives).atPort(plan.firstPort()));
+        return new TestCluster(new ClusterPlan(
+                plan.primaries(), plan.replicasEach(), plan.firstPort(), List.of(directives), plan.surroundings(), plan.voting()));
+    }
+
+    static TestCluster start(GranaryTest wanted) {
+        ClusterPlan plan = ClusterPlan.of(wanted.primaries(), wanted.replicasEach(), wanted.directives());
+        return start(wanted.witness() ? plan.withWitness() : wanted.voters() ? plan.withVoters() : plan);
     }
 
     private static Duration nodeTimeout(List<String> directives) {
@@ -109,7 +115,7 @@ public final class TestCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** All nodes, running or not. The first ones were started as primaries, the others as replicas. */
+    /** All nodes, running or not. The first ones were started as primaries, the others as replicas. A witness is the last. */
     public List<EmbeddedNode> nodes() {
         return cluster.nodes();
     }
@@ -127,6 +133,10 @@ public final class TestCluster implements AutoCloseable {
     private EmbeddedNode primaryOf(int slot) {
         await(() -> ownerOf(slot) != null, "no running node owns slot " + slot);
         return Objects.requireNonNull(ownerOf(slot));
+    }
+
+    boolean hasReplicas() {
+        return plan.replicasEach() > 0;
     }
 
     int shards() {

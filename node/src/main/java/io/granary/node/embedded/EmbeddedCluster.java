@@ -1,6 +1,7 @@
 package io.granary.node.embedded;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.Slot;
 import java.io.IOException;
@@ -67,7 +68,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     public static EmbeddedCluster start(ClusterPlan plan) {
         EmbeddedCluster cluster = unformed(plan);
         try {
-            cluster.form(plan.primaries());
+            cluster.form(plan);
         } catch (RuntimeException failure) {
             cluster.close();
             throw failure;
@@ -133,7 +134,11 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     private void start(ClusterPlan plan, int port) throws StartFailure {
-        EmbeddedNode node = new EmbeddedNode(port, directoryOf(port), plan.directives(), plan.surroundings().apply(port));
+        List<String> directives = new ArrayList<>(plan.directives());
+        if (plan.isWitness(nodes.size())) {
+            directives.addAll(List.of("--cluster-witness", "yes"));
+        }
+        EmbeddedNode node = new EmbeddedNode(port, directoryOf(port), directives, plan.surroundings().apply(port));
         node.startOrFail();
         nodes.add(node);
     }
@@ -146,8 +151,9 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    /** Gives every primary its share of the slots, makes the nodes meet, appoints replicas, and waits until all serve. */
-    private void form(int primaries) {
+    /** Gives every primary its share of the slots, makes the nodes meet, appoints replicas and voters, and waits until all serve. */
+    private void form(ClusterPlan plan) {
+        int primaries = plan.primaries();
         for (int i = 0; i < primaries; i++) {
             int first = Slot.COUNT * i / primaries;
             int end = Slot.COUNT * (i + 1) / primaries;
@@ -159,8 +165,13 @@ public final class EmbeddedCluster implements AutoCloseable {
             meetStrangers();
             return isOk();
         }, NOT_OK);
-        for (int i = primaries; i < nodes.size(); i++) {
+        for (int i = primaries; i < nodes.size() && !plan.isWitness(i); i++) {
             nodes.get(i).replicate(nodes.get(i % primaries));
+        }
+        if (plan.voting() != Voting.OWNERS) {
+            List<EmbeddedNode> voters = List.of(node(0), node(1), plan.voting() == Voting.WITNESS ? nodes.getLast() : node(2));
+            await(() -> node(0).nameVoters(voters) && nodes.stream().map(node -> node.view().voters().list())
+                    .allMatch(list -> list.isNamed() && !list.isChanging()), "not all nodes know the voters");
         }
         awaitOk();
     }

@@ -185,8 +185,22 @@ public final class EmbeddedNode {
         ask(new OperatorRequest.Meet(EmbeddedCluster.HOST, other.port, other.port + NodePorts.BUS_DISTANCE));
     }
 
+    /** Returns false if the cluster is not ready for it yet. */
+    boolean nameVoters(List<EmbeddedNode> voters) {
+        List<String> ids = voters.stream().map(voter -> voter.id().hex()).toList();
+        Output.Answer answer = running().cluster().ask(new OperatorRequest.SetVoters(ids, false));
+        if (answer.error() != null && answer.error().endsWith(Output.Answer.TRY_AGAIN)) {
+            return false;
+        }
+        require(answer);
+        return true;
+    }
+
     private void ask(OperatorRequest request) {
-        Output.Answer answer = running().cluster().ask(request);
+        require(running().cluster().ask(request));
+    }
+
+    private void require(Output.Answer answer) {
         if (answer.error() != null) {
             throw new IllegalStateException("the node on port " + port + " refuses: " + answer.error());
         }
