@@ -35,6 +35,9 @@ final class ClusterDirectives {
             number("cluster-init-replicas", 0, 100, 0,
                     "The number of replicas of each primary in a cluster of seed nodes. The seed nodes after the primaries "
                             + "become replicas, and so do nodes that join later while replicas are missing.").fixed().effective(),
+            number("cluster-init-voters", 0, 9, 0,
+                    "The number of seed nodes that become named voters, from the first one on. Such a node gets its vote back after it "
+                            + "has lost its files. With 0 the nodes do not change the voters.").fixed().effective(),
             flag("cluster-require-full-coverage", true, "Refuses commands if any slot is not served.").effective(),
             flag("cluster-allow-reads-when-down", false,
                     "Answers reads of its own slots while the cluster is down.").effective(),

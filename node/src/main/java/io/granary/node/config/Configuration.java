@@ -481,6 +481,9 @@ public final class Configuration {
             throw ConfigFileException.contradiction("cluster-init-primaries and cluster-init-replicas want " + wanted
                     + " nodes, but cluster-seed-nodes lists " + seeds);
         }
+        if (number("cluster-init-voters").value() > seeds) {
+            throw ConfigFileException.contradiction("cluster-init-voters wants more nodes than the " + seeds + " of cluster-seed-nodes");
+        }
     }
 
     private void checkLogFile() throws ConfigFileException {

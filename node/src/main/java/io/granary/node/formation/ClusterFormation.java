@@ -123,6 +123,10 @@ public final class ClusterFormation implements AutoCloseable {
                 log.notice("This node is part of the cluster: " + what);
                 return;
             }
+            if (settings.voters() > 0) {
+                // a node that waits for its vote is a member already, and the voters may have moved
+                findMembers(reports);
+            }
             idle = take(step) ? 0 : idle + 1;
             pauseMs = idle == 0 ? FIRST_PAUSE_MS
                     : idle > SOON_LOOKS ? LATER_PAUSE_MS : Math.min(LONGEST_PAUSE_MS, pauseMs + pauseMs / 4);
@@ -135,7 +139,7 @@ public final class ClusterFormation implements AutoCloseable {
         Predicate<ClusterView> serves = view -> view.ok() && (view.myself().isPrimary() || inSync.getAsBoolean());
         while (!serves.test(cluster.await(serves, LOOK_MS))) {
             if (lacksMembers(cluster.view())) {
-                findMembers();
+                findMembers(survey());
             }
         }
     }
@@ -155,6 +159,7 @@ public final class ClusterFormation implements AutoCloseable {
                 yield true;
             }
             case Step.Follow(String primary) -> follow(primary);
+            case Step.NameVoters(List<String> ids) -> ask(new OperatorRequest.SetVoters(ids, false));
             case Step.Done _ -> false;
         };
     }
@@ -244,13 +249,13 @@ public final class ClusterFormation implements AutoCloseable {
             long looksBetween = 1;
             while (lacksMembers(cluster.await(view -> !lacksMembers(view), LOOK_MS * looksBetween))) {
                 looksBetween = Math.min(LOOKS_BETWEEN_SURVEYS_MOST, looksBetween + 1);
-                findMembers();
+                findMembers(survey());
             }
         }
     }
 
-    private void findMembers() throws InterruptedException {
-        FormationPlan.strays(cluster.view(), survey()).forEach(place -> meet(place, null));
+    private void findMembers(List<SeedReport> reports) {
+        FormationPlan.strays(cluster.view(), reports).forEach(place -> meet(place, null));
         places.retired(cluster.view()).forEach(this::forget);
     }
 

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * requests that an operator might make. It finds its place in the list by its own ID among the answers. That place decides
  * its role: the first P seeds are primaries with equal shares of the slots, and the seeds after them are their replicas in
  * turn. If the seeds run in several zones or on several machines, {@link ReplicaPlacement} gives each primary a replica in another one.
+ * When a node has its role, {@link SeedVoters} sees to its vote.
  *
  * <p>THE FOUNDER. The first seed of the list founds the cluster by taking the first share of the slots: one change, on its
  * own disk. It does so only when all P*(1+R) seeds answer, are configured alike, and are blank: they know no other node and
@@ -78,6 +79,11 @@ final class FormationPlan {
                 locations.put(i, Location.of(told.zone(), told.machine(), settings.seeds().get(i).host()));
             }
         }
+        Step step = role(view, reports);
+        return step instanceof Step.Done ? SeedVoters.next(settings, place(view.myself(), reports), view, reports).orElse(step) : step;
+    }
+
+    private Step role(ClusterView view, List<SeedReport> reports) {
         NodeView me = view.myself();
         SlotSet mine = view.ownedBy(me);
         boolean alone = view.nodes().stream().noneMatch(node -> node != me && !node.is(NodeFlag.HANDSHAKE));
@@ -194,6 +200,9 @@ final class FormationPlan {
 
     /** The next step of a node that is in the cluster and owns no slots: it becomes a replica if one is missing. */
     private Step appoint(ClusterView view, List<SeedReport> reports) {
+        if (view.voters().witnesses().contains(view.myself().id())) {
+            return new Step.Done("a witness");
+        }
         if (settings.replicasEach() == 0) {
             return new Step.Done("a primary without slots");
         }

@@ -53,10 +53,10 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
         };
     }
 
-    /** The seed's settings, in the form of {@link FormationSettings#text}; empty if it has not told them. */
+    /** The seed's settings as {@link FormationSettings#text}; empty if it has not told them. An older release lacks the last number. */
     private static String plan(Map<String, String> values) {
         return values.isEmpty() ? ""
-                : String.join(" ", FormationSettings.DIRECTIVES.stream().map(name -> values.getOrDefault(name, "")).toList());
+                : String.join(" ", FormationSettings.DIRECTIVES.stream().map(name -> values.getOrDefault(name, "0")).toList());
     }
 
     /** The values in the reply of CONFIG GET. */

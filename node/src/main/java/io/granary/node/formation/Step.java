@@ -1,6 +1,7 @@
 package io.granary.node.formation;
 
 import io.granary.gossip.NodeId;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The next step of a node on its way into the cluster. */
@@ -20,6 +21,9 @@ sealed interface Step {
 
     /** Becomes a replica of the node with this ID. */
     record Follow(String primary) implements Step {}
+
+    /** Proposes the nodes with these IDs as the voters. */
+    record NameVoters(List<String> ids) implements Step {}
 
     /** The node is in the cluster; {@code what} describes its role. */
     record Done(String what) implements Step {}

@@ -59,7 +59,7 @@ public final class Readiness {
         }
         // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
         if (cluster != null && choosesRole.getAsBoolean()) {
-            return "choosing its role in the cluster";
+            return "choosing its role in the cluster" + (cluster.voters().list().isNamed() ? ", or getting its vote" : "");
         }
         return condition.rehearsing() ? "rehearsing" : "";
     }

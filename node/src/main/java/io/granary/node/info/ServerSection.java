@@ -83,6 +83,9 @@ public final class ServerSection implements InfoSection {
         if (!machine.isEmpty()) {
             out.field("machine_name", machine);
         }
+        if (configuration.flag("cluster-witness").value()) {
+            out.field("cluster_witness", 1);
+        }
         out.field("granary_version", Version.GRANARY);
         out.field("granary_commit", Build.COMMIT);
         out.field("rehearsing", rehearsing.getAsBoolean());

@@ -61,7 +61,7 @@ final class FormationWorld {
         this.random = random;
         settings = new FormationSettings(
                 IntStream.range(0, primaries * (1 + replicasEach)).mapToObj(i -> new SeedNodes.Seed("n" + i, 6379)).toList(),
-                primaries, replicasEach);
+                primaries, replicasEach, 0);
         for (int i = 0; i < settings.founders(); i++) {
             processes.add(new Process());
             wipe(i);
@@ -179,6 +179,7 @@ final class FormationWorld {
             case Step.Join join -> join(me, join);
             case Step.Follow(String id) ->
                 me.primary = identities.stream().filter(each -> each.id.equals(id)).findFirst().orElseThrow();
+            case Step.NameVoters _ -> throw new AssertionError("nobody has asked for voters");
             case Step.Wait _, Step.Done _ -> { }
         }
         return step;
