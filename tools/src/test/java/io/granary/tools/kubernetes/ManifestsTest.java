@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.api.model.ServicePort;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSetSpec;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.granary.node.config.Configuration;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Kubernetes accepts the manifests, and what they refer to exists. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -142,6 +145,22 @@ class ManifestsTest {
             text = field == null ? text : text.replace("$(" + variable.getName() + ")", field.getFieldPath());
         }
         return text;
+    }
+
+    @Test
+    void threePodsAreTheSeedsAndVotersOfOneShard(@TempDir Path volume) throws IOException, InterruptedException {
+        Manifests three = Manifests.built(FOLDER.resolveSibling("three-nodes"));
+        for (Map.Entry<String, String> file : three.all(ConfigMap.class).getFirst().getData().entrySet()) {
+            Files.writeString(volume.resolve(file.getKey()), file.getValue().replace("/etc/granary/", volume + "/"));
+        }
+        StatefulSetSpec pods = three.named(StatefulSet.class, "granary").getSpec();
+        Configuration node = Configuration.of(
+                pods.getTemplate().getSpec().getContainers().getFirst().getArgs().getFirst().replace("/etc/granary/", volume + "/"));
+
+        assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(pods.getReplicas()).isEqualTo(3);
+        assertThat(node.text("cluster-seed-nodes").value()).contains("granary-2.").doesNotContain("granary-3.");
+        assertThat(three.all(NetworkPolicy.class).getFirst().spec().ingress()).filteredOn(rule -> rule.from() == null).singleElement()
+                .matches(rule -> rule.ports().contains(new NetworkPolicy.Port(node.number("sentinel-port").intValue())));
     }
 
     @Test
