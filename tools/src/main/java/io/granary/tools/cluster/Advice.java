@@ -71,10 +71,11 @@ final class Advice {
             case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(usual);
             case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(usual);
             case AWAITS_REPLICA -> causedBy(node, involved).or(() -> promoting(problem)).orElse(usual);
-            case ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(usual);
+            case ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART, VOTERS_CHANGING -> causedBy(node, involved).orElse(usual);
             case REPLICA_LINK -> forLink(node).orElse(usual);
             case ONE_COPY -> involved.stream().flatMap(replica -> ifForgotten(replica).stream()).findFirst().orElse(usual);
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).or(this::awaited).orElse(usual);
+            case VOTER_LOST -> survey.voters().lackMajority() ? regainVoters() : survey.voters().improvement(FailureDomain.NODE);
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
             case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
@@ -173,9 +174,15 @@ final class Advice {
         return down.isEmpty() ? Optional.empty() : Optional.of(start(down));
     }
 
-    /** The next step towards a majority of working primaries. */
+    /** The next step towards a majority of working voters. */
     private Optional<Remedy> forMajority() {
-        return starting(survey.owners()).or(this::againstVotes).or(this::awaited);
+        return survey.voters().lackMajority() ? Optional.of(regainVoters())
+                : starting(survey.owners()).or(this::againstVotes).or(this::awaited).or(() -> starting(survey.voters().nodes()));
+    }
+
+    /** The next step if the named voters lack a majority. Those that are not down have been forgotten. */
+    Remedy regainVoters() {
+        return starting(survey.voters().nodes()).orElse(Remedy.of(Action.SET_VOTERS, "Run " + survey.command("voters", "--force")));
     }
 
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */
@@ -183,14 +190,17 @@ final class Advice {
         return root(survey.reports(), AGAINST_VOTES).or(() -> stalled(survey.answering().stream().filter(this::takesPartInVotes).toList()));
     }
 
-    /** A primary votes, and the replica of a primary that is down has to store its election. */
+    /** Primaries and voters store what they decide, and the replica of a primary that is down has to store its election. */
     private boolean takesPartInVotes(NodeReport node) {
-        return node.hasEntry() && (node.isPrimary() || survey.find(node.self().primaryId()).filter(NodeReport::runs).isEmpty());
+        return node.hasEntry() && (node.isPrimary() || survey.voters().includes(node)
+                || survey.find(node.self().primaryId()).filter(NodeReport::runs).isEmpty());
     }
 
-    /** Which running primaries do not reach each other, with the next step. */
+    /** Which running primaries and voters do not reach each other, with the next step. */
     Optional<Remedy> partition() {
-        return root(survey.primaries(), Set.of(NODE_UNREACHABLE));
+        ClusterVoters voters = survey.voters();
+        return root(survey.answering().stream().filter(node -> node.isPrimary() || voters.includes(node)).toList(),
+                Set.of(NODE_UNREACHABLE));
     }
 
     /** A primary that waits for a replica counts as failed, so the others may lack a majority. */
@@ -221,11 +231,11 @@ final class Advice {
     /**
      * Tells to start these nodes, and what to do if that is impossible. If one of them owns slots, it names all nodes that are
      * down: a replica that has just started does not take over, a primary that has just started waits for its replicas, and a former
-     * primary may have the only copy of the data.
+     * primary may have the only copy of the data. So it does if the named voters lack a majority.
      */
     Remedy start(List<NodeReport> needed) {
-        boolean owners = needed.stream().anyMatch(node -> !node.slots().isEmpty());
-        List<NodeReport> down = owners
+        boolean vital = needed.stream().anyMatch(node -> !node.slots().isEmpty()) || survey.voters().lackMajority();
+        List<NodeReport> down = vital
                 ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
         String command = survey.caller().start();
         String start = "Start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
@@ -238,8 +248,8 @@ final class Advice {
                     + " or its data is lost for good, run " + only(replica, "REPLICAOF NO ONE")))
                     .orElse(Remedy.of(Action.START_NODES, start, down));
         }
-        String lost = down.size() == 1 ? "it is" : owners ? "they are" : first.address() + " is";
-        return Remedy.of(Action.START_NODES, start + "; if " + lost + " lost for good, run " + (owners
+        String lost = down.size() == 1 ? "it is" : vital ? "they are" : first.address() + " is";
+        return Remedy.of(Action.START_NODES, start + "; if " + lost + " lost for good, run " + (vital
                 ? survey.command("fix", "--fix-with-unreachable-primaries") : survey.command("del-node", first.address().toString())),
                 down);
     }
@@ -265,6 +275,10 @@ final class Advice {
 
     String addReplica(NodeReport primary) {
         return addNode(primary.address() + " --primary-id " + primary.address());
+    }
+
+    String addReplica() {
+        return addNode(survey.answering().getFirst().address() + " --replica");
     }
 
     String addPrimary() {

@@ -43,6 +43,7 @@ public final class Checkup {
         Checkup checkup = run(survey, replicasLeast);
         checkup.backup();
         checkup.findings.addAll(new ClusterPromise(survey).findings());
+        checkup.findings.addAll(survey.members().voters().findings());
         checkup.builds(survey.members().answering().stream().filter(NodeReport::isGranary).toList());
         return checkup.findings.stream().sorted(Finding.MOST_URGENT_FIRST).toList();
     }

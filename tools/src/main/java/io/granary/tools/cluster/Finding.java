@@ -102,6 +102,8 @@ public record Finding(
         PROMISE_SHORT(false),
         /** The loss of one node, machine or zone would stop the writes of some slots until an operator acts. */
         SURVIVAL_SHORT(false),
+        /** The named voters are too few, even in number, or mostly in one place; or a witness is not among them. */
+        VOTERS_WEAK(false),
         /** The nodes of Granary run different builds, as during an upgrade. */
         BUILDS_DIFFER(false);
 

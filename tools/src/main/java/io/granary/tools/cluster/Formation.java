@@ -187,7 +187,7 @@ public final class Formation {
         reports.stream().filter(report -> !report.slots().isEmpty()).forEach(report -> replicas.put(report.id(), 0));
         reports.forEach(report -> replicas.computeIfPresent(report.self().primaryId(), (_, count) -> count + 1));
         for (NodeReport report : reports) {
-            if (report.slots().isEmpty() && report.isPrimary() && !replicas.isEmpty()) {
+            if (report.slots().isEmpty() && report.isPrimary() && !report.isWitness() && !replicas.isEmpty()) {
                 String primary = primaryFor(report, reports, replicas);
                 try (Connection connection = Connection.open(report.address(), access)) {
                     connection.call("CLUSTER", "REPLICATE", primary);

@@ -77,7 +77,7 @@ public final class Leaving {
     }
 
     private List<NodeReport> staying(NodeReport primary) {
-        return survey.replicasOf(primary).stream().filter(replica -> !replica.id().equals(leaver.id())).toList();
+        return survey.replicasOf(primary).stream().filter(this::stays).toList();
     }
 
     /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */
@@ -85,6 +85,23 @@ public final class Leaving {
         return survey.primaries().stream()
                 .filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
                         && (survey.involved(problem).contains(leaver) || follows(primary)))).findFirst();
+    }
+
+    /**
+     * Takes the node off the named voters, so that it leaves no empty seat. Returns the voters afterwards; empty if they stay. A running
+     * change may be waiting until a dead member is forgotten.
+     */
+    public Optional<ClusterVoters> moveVote(Deadline deadline) throws IOException {
+        ClusterVoters voters = survey.voters();
+        if (!voters.areNamed() || !voters.includes(leaver) || voters.areChanging() && !leaver.runs()) {
+            return Optional.empty();
+        }
+        Survey after = new VoterSwitch(survey, links.access()).set(voters.among(this::stays), deadline);
+        return Optional.of(new Survey(after.reports().stream().filter(this::stays).toList(), after.caller()).voters());
+    }
+
+    private boolean stays(NodeReport node) {
+        return !node.id().equals(leaver.id());
     }
 
     /**
@@ -106,7 +123,7 @@ public final class Leaving {
 
     /** Makes all other nodes forget the node. Returns false if one of them still knows it at the deadline. */
     public boolean forget(Deadline deadline) throws IOException {
-        List<NodeReport> others = survey.answering().stream().filter(node -> !node.id().equals(leaver.id())).toList();
+        List<NodeReport> others = survey.answering().stream().filter(this::stays).toList();
         for (NodeReport other : others) {
             deadline.await(() -> forgets(other));
         }

@@ -29,17 +29,25 @@ import org.jspecify.annotations.Nullable;
  * @param keys the number of keys of the node, or -1
  * @param told the reply to PROBLEMS; null if the node has not given one. After a failure, an error in its place counts as an empty list,
  *     because it shows that the node runs
+ * @param voters the named voters; null if the node knows none
  */
 public record NodeReport(
         Address address, Contact contact, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
-        InfoText info, long keys, @Nullable List<NodeProblem> told) {
+        InfoText info, long keys, @Nullable List<NodeProblem> told, @Nullable VoterReport voters) {
 
     private static final InfoText NOTHING = InfoText.parse("");
     private static final int QUESTIONS = 3;
 
+    /** The report of a node that knows no named voters. */
+    public NodeReport(
+            Address address, Contact contact, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
+            InfoText info, long keys, @Nullable List<NodeProblem> told) {
+        this(address, contact, self, known, cluster, info, keys, told, null);
+    }
+
     /** The number of commands that the node has run for this report. */
     public int commands(Access access) {
-        return QUESTIONS + (told == null ? 0 : 1) + (access.password() == null ? 0 : 1);
+        return QUESTIONS + (told == null ? 0 : 1) + (voters == null ? 0 : 1) + (access.password() == null ? 0 : 1);
     }
 
     static NodeReport of(Address address, Access access) {
@@ -66,7 +74,8 @@ public record NodeReport(
             NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
             InfoText cluster = InfoText.parse(member ? connection.text("CLUSTER", "INFO") : "cluster_state:ok");
-            return new NodeReport(address, new Contact.Answered(), self, known, cluster, info, Databases.keys(info), told);
+            VoterReport voters = cluster.number("cluster_voters") < 0 ? null : VoterReport.parse(connection.call("CLUSTER", "VOTERS"));
+            return new NodeReport(address, new Contact.Answered(), self, known, cluster, info, Databases.keys(info), told, voters);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
             return new NodeReport(address, contact(Contact.after(e, access), answered, info), null, List.of(), NOTHING, NOTHING, -1,
                     answered && told == null ? List.of() : told);
@@ -144,6 +153,16 @@ public record NodeReport(
     /** Whether the node is a primary, with or without slots. If the node could not be queried, the entry of another node decides. */
     public boolean isPrimary() {
         return self != null && self.isPrimary();
+    }
+
+    /** Whether the node says that it takes no data. To clients and other tools, it is a primary without slots. */
+    public boolean isWitness() {
+        return info.number("cluster_witness") == 1;
+    }
+
+    /** The role for people. The caller must know that the node has an entry. */
+    public String role() {
+        return isWitness() ? "witness" : self().role();
     }
 
     /** Whether the node belongs to no cluster: it knows no other node and owns no slots, as after CLUSTER RESET. */

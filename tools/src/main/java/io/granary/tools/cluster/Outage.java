@@ -12,17 +12,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What would happen if one node, machine or zone went silent now. The cluster goes on if most primaries with slots remain, because only
- * they vote, and if each shard keeps enough nodes to have a primary and to confirm its writes.
+ * What would happen if one node, machine or zone went silent now. The cluster goes on if most voters remain, and if each shard
+ * keeps enough nodes to have a primary and to confirm its writes.
  */
 final class Outage {
-
-    private static final int VOTERS_LEAST = 3;
 
     private final Survey survey;
     private final FailureDomain domain;
     private final String place;
-    private final List<NodeReport> voters;
+    private final List<NodeReport> owners;
+    private final ClusterVoters voters;
     private final Advice advice;
 
     /** Why the cluster would not go on, and the next step against that. */
@@ -33,25 +32,27 @@ final class Outage {
         this.survey = survey;
         this.domain = domain;
         this.place = place;
-        voters = survey.primaries().stream().filter(primary -> primary.self().slotCount() > 0).toList();
+        owners = survey.primaries().stream().filter(primary -> primary.self().slotCount() > 0).toList();
+        voters = survey.voters();
         advice = new Advice(survey);
     }
 
     /** Empty if all slots would take writes again without an operator. */
     Optional<Harm> harm() {
-        if (voters.size() < VOTERS_LEAST) {
-            return votersIn(place) == 0 ? Optional.empty() : Optional.of(tooFewVoters());
+        if (!voters.areNamed() && owners.size() < ClusterVoters.USUAL) {
+            return ownersIn(place) == 0 ? Optional.empty() : Optional.of(tooFewVoters());
         }
         Set<String> shards = survey.answering().stream().filter(this::isLost)
                 .map(node -> node.isPrimary() ? node.id() : node.self().primaryId()).collect(Collectors.toSet());
-        Optional<Harm> harm = voters.stream().filter(primary -> shards.contains(primary.id()))
+        Optional<Harm> harm = owners.stream().filter(primary -> shards.contains(primary.id()))
                 .flatMap(primary -> withoutSuccessor(primary).or(() -> withoutWrites(primary)).stream()).findFirst()
-                .or(this::withoutMajority);
+                .or(() -> voters.areNamed() ? withoutNamedMajority() : withoutMajority());
         if (survey.answering().stream().allMatch(this::isLost)) {
             // other machines cannot reach the nodes of granary up
             return harm.map(first -> new Harm("all nodes run there", !survey.caller().local() ? first.next
-                    : Remedy.own("For a cluster that does, start six empty nodes on three machines, and run " + survey.caller().program()
-                            + " create NEW-HOST:PORT... --replicas 1")));
+                    : Remedy.own("For a cluster that does, start " + (voters.areNamed() ? "three" : "six")
+                            + " empty nodes on three machines, and run " + survey.caller().program() + " create NEW-HOST:PORT... "
+                            + (voters.areNamed() ? "--replicas 2 --voters" : "--replicas 1"))));
         }
         return harm;
     }
@@ -73,28 +74,40 @@ final class Outage {
     // ---- the votes ----
 
     private Harm tooFewVoters() {
-        return new Harm("an automatic failover needs three primaries with slots, and the cluster has " + voters.size(),
-                survey.primaries().size() >= VOTERS_LEAST ? rebalance() : Remedy.own(startWithout("a primary") + advice.addPrimary()));
+        String reason = "an automatic failover needs three primaries with slots, and the cluster has " + owners.size();
+        if (voters.canBeNamed()) {
+            return new Harm(reason + "; three named voters of any role would do, too",
+                    survey.down().isEmpty() ? voters.improvement(domain) : advice.start(survey.down()));
+        }
+        return new Harm(reason, survey.dataPrimaries().size() >= ClusterVoters.USUAL
+                ? rebalance() : Remedy.own(startWithout("a primary") + advice.addPrimary()));
+    }
+
+    private Optional<Harm> withoutNamedMajority() {
+        List<NodeReport> left = remaining(voters.nodes().stream().filter(NodeReport::runs).toList());
+        return voters.isMajority(left::contains) ? Optional.empty() : Optional.of(new Harm(
+                left.size() + " of " + Phrases.count(voters.seats(), "voter", "voters") + " would remain, and writes need a majority",
+                voters.improvement(domain)));
     }
 
     /** The promise may forbid to give slots to a primary without a replica. */
     private Remedy rebalance() {
         ClusterPromise promise = new ClusterPromise(survey);
-        return survey.primaries().stream().filter(primary -> promise.refusedWrites(primary, survey.replicasOf(primary)).isPresent())
+        return survey.dataPrimaries().stream().filter(primary -> promise.refusedWrites(primary, survey.replicasOf(primary)).isPresent())
                 .findFirst().map(this::oneMoreReplica).orElse(Remedy.own("Run " + survey.command("rebalance", "--use-empty-primaries")));
     }
 
-    private long votersIn(String other) {
-        return voters.stream().filter(voter -> domain.of(voter).equals(other)).count();
+    private long ownersIn(String other) {
+        return owners.stream().filter(owner -> domain.of(owner).equals(other)).count();
     }
 
     private Optional<Harm> withoutMajority() {
-        if (2 * votersIn(place) < voters.size()) {
+        if (2 * ownersIn(place) < owners.size()) {
             return Optional.empty();
         }
-        NodeReport first = voters.stream().filter(this::isLost).findFirst().orElseThrow();
+        NodeReport first = owners.stream().filter(this::isLost).findFirst().orElseThrow();
         return Optional.of(new Harm(
-                "it has " + votersIn(place) + " of the " + voters.size() + " primaries, and a failover needs most of them",
+                "it has " + ownersIn(place) + " of the " + owners.size() + " primaries, and a failover needs most of them",
                 Remedy.own(relief().map(replica -> "Run " + survey.command("failover", replica.address().toString()))
                         .orElse(startWithout("a primary") + advice.addReplica(first)))));
     }
@@ -106,9 +119,9 @@ final class Outage {
     private Optional<NodeReport> relief() {
         List<String> full = new ArrayList<>(List.of(place));
         for (int i = 0; i < full.size(); i++) {
-            for (NodeReport replica : successorsOfVotersIn(full.get(i))) {
+            for (NodeReport replica : successorsOfOwnersIn(full.get(i))) {
                 String there = domain.of(replica);
-                if (2 * (votersIn(there) + 1) < voters.size()) {
+                if (2 * (ownersIn(there) + 1) < owners.size()) {
                     return Optional.of(replica);
                 }
                 if (!full.contains(there)) {
@@ -119,8 +132,8 @@ final class Outage {
         return Optional.empty();
     }
 
-    private List<NodeReport> successorsOfVotersIn(String other) {
-        return voters.stream().filter(voter -> domain.of(voter).equals(other)).flatMap(voter -> survey.replicasOf(voter).stream())
+    private List<NodeReport> successorsOfOwnersIn(String other) {
+        return owners.stream().filter(owner -> domain.of(owner).equals(other)).flatMap(owner -> survey.replicasOf(owner).stream())
                 .filter(replica -> replica.inStep() && replica.priority() != ReplicaPriority.NEVER && !abstains(replica))
                 .sorted(Comparator.comparingInt(NodeReport::priority)).toList();
     }

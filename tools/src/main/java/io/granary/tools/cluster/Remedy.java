@@ -29,7 +29,8 @@ public record Remedy(Action action, List<?> subjects, List<Complaint> causes, St
         CLOSE_SLOTS,
         LOG_IN,
         UPGRADE,
-        SET_PROMISE
+        SET_PROMISE,
+        SET_VOTERS
     }
 
     static Remedy of(Action action, String text, Object... subjects) {

@@ -39,13 +39,14 @@ public final class Repair {
     public List<String> run(List<RepairStep> steps, Deadline deadline) throws IOException {
         boolean served = false;
         for (RepairStep step : steps) {
-            if (!served && !(step instanceof RepairStep.Cover || step instanceof RepairStep.Promote || step instanceof RepairStep.Forget)) {
+            if (!served && (step instanceof RepairStep.Settle || step instanceof RepairStep.Finish || step instanceof RepairStep.Collect)) {
                 awaitServing(deadline);
                 served = true;
             }
             progress.accept(step.text());
             switch (step) {
                 case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
+                case RepairStep.ForceVoters force -> attempt(() -> new VoterSwitch(survey, links.access()).force(force.voters(), deadline));
                 case RepairStep.Forget forget -> attempt(() -> forget(forget, deadline));
                 case RepairStep.Cover cover -> attempt(() -> assign(cover.slots(), cover.owner()));
                 case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));

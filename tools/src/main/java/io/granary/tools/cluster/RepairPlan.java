@@ -57,7 +57,7 @@ public final class RepairPlan {
         RepairPlan plan = new RepairPlan(survey);
         SlotSet questioned = plan.inQuestion();
         SlotSet inherited = plan.promotions(access);
-        for (NodeReport primary : survey.primaries()) {
+        for (NodeReport primary : survey.dataPrimaries()) {
             int[] counts = StrayKeys.counts(primary, strays ? SlotSet.ALL : questioned, access);
             plan.keys.put(primary, counts);
             plan.load.put(primary, primary.slots().size());
@@ -68,14 +68,18 @@ public final class RepairPlan {
         if (plan.load.isEmpty()) {
             throw new ClusterUnhealthy("no primary answers");
         }
+        ClusterVoters voters = survey.voters();
+        if (voters.lackMajority()) {
+            plan.grouped.put(new RepairStep.ForceVoters(NO_SLOTS, voters.down(), voters.survivors(),
+                    new VoterSwitch(survey, access).loss(voters.survivors())), SlotSet.ALL);
+        }
         questioned.minus(inherited).minus(plan.handOvers(inherited, access)).forEach(plan::consider);
         return plan.steps();
     }
 
     /** Plans the promotions, and returns their slots. */
     private SlotSet promotions(Access access) throws IOException {
-        List<NodeReport> owners = survey.owners();
-        boolean majority = 2 * owners.stream().filter(NodeReport::runs).count() > owners.size();
+        boolean majority = survey.voters().isMajority(NodeReport::runs);
         SlotSet inherited = SlotSet.EMPTY;
         for (NodeReport former : survey.down()) {
             SlotSet slots = former.slots().minus(survey.covered());
@@ -209,11 +213,13 @@ public final class RepairPlan {
     private static int turn(RepairStep step) {
         return switch (step) {
             case RepairStep.Promote _ -> 0;
-            case RepairStep.Forget _ -> 1;
-            case RepairStep.Cover _ -> 2;
-            case RepairStep.Settle _ -> 3;
-            case RepairStep.Finish _ -> 4;
-            case RepairStep.Collect _ -> 5;
+            // with new voters first, another replica could be elected, and acknowledge writes until the promotion
+            case RepairStep.ForceVoters _ -> 1;
+            case RepairStep.Forget _ -> 2;
+            case RepairStep.Cover _ -> 3;
+            case RepairStep.Settle _ -> 4;
+            case RepairStep.Finish _ -> 5;
+            case RepairStep.Collect _ -> 6;
         };
     }
 }

@@ -48,6 +48,19 @@ public sealed interface RepairStep {
         }
     }
 
+    /** Names other voters, because the operator has given up the majority. All slots depend on the voters. */
+    record ForceVoters(SlotSet slots, List<NodeReport> givenUp, List<NodeReport> voters, String text) implements RepairStep {
+        @Override
+        public RepairStep of(SlotSet otherSlots) {
+            return new ForceVoters(otherSlots, givenUp, voters, text);
+        }
+
+        @Override
+        public String kind() {
+            return "voters";
+        }
+    }
+
     /** Removes the shards that the operator has given up, so that the hand-overs of these slots do not wait for them any more. */
     record Forget(SlotSet slots, List<NodeReport> givenUp) implements RepairStep {
         @Override

@@ -23,7 +23,7 @@ public record Service(Level level, String text, @Nullable Finding shown, Remedy 
 
     /** A cluster may have these for good, by intention. */
     private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT,
-            Kind.BUILDS_DIFFER);
+            Kind.BUILDS_DIFFER, Kind.VOTERS_WEAK);
 
     /** More findings or nodes that are alike are only counted. */
     private static final int ALIKE_MAX = 2;

@@ -128,6 +128,15 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return answering().stream().filter(NodeReport::isPrimary).toList();
     }
 
+    /** The {@link #primaries} without the witnesses. */
+    public List<NodeReport> dataPrimaries() {
+        return primaries().stream().filter(primary -> !primary.isWitness()).toList();
+    }
+
+    public ClusterVoters voters() {
+        return new ClusterVoters(this);
+    }
+
     /** The replicas of a node that answered. */
     public List<NodeReport> replicasOf(NodeReport primary) {
         return answering().stream().filter(report -> report.self().primaryId().equals(primary.id())).toList();
@@ -211,6 +220,15 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     /** The nodes that answer nothing. */
     public List<NodeReport> down() {
         return reports.stream().filter(report -> !report.runs()).toList();
+    }
+
+    /** Names one of these nodes that does not answer this tool, but another node. It may still serve clients, and vote. */
+    public Optional<String> hearsay(List<NodeReport> nodes) {
+        return nodes.stream().filter(node -> !node.runs()).flatMap(node -> answering().stream()
+                .filter(other -> other.known().stream()
+                        .anyMatch(entry -> entry.id().equals(node.id()) && entry.connected() && !entry.isFailing()))
+                .map(other -> node.address() + " does not answer this tool (" + node.problem() + "), but " + other.address() + " hears it"))
+                .findFirst();
     }
 
     /** The primaries with slots, also those that are down. */

@@ -120,6 +120,9 @@ final class AddNodeCommand implements Callable<Integer> {
     }
 
     private NodeReport primaryFor(Survey survey, NodeReport fresh) throws IOException {
+        if (fresh.isWitness() && (replica || primaryName != null)) {
+            throw new IOException(fresh.address() + " is a witness, which takes no data; add it without --replica and --primary-id");
+        }
         if (primaryName == null) {
             return !replica || !fresh.isPrimary() ? null : Joining.primaryInNeed(survey, fresh)
                     .orElseThrow(() -> new ClusterUnhealthy("no primary of the cluster owns slots"));

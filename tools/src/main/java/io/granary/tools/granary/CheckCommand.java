@@ -102,13 +102,15 @@ final class CheckCommand implements Callable<Integer> {
     }
 
     private static String verdict(Survey survey, boolean ok, Screen screen) {
-        int primaries = survey.primaries().size();
+        int primaries = survey.dataPrimaries().size();
+        int witnesses = survey.primaries().size() - primaries;
         int answering = survey.answering().size();
         int down = survey.down().size();
         String subject = survey.isCluster() ? "The cluster" : "The server";
         return (ok ? screen.good(subject + " is ok") : screen.inColour(survey.service().level(), subject + " is not ok")) + ": "
                 + Table.counted(primaries, "primary", "primaries") + ", "
-                + Table.counted(answering - primaries, "replica", "replicas") + ", "
+                + Table.counted(answering - primaries - witnesses, "replica", "replicas") + ", "
+                + (witnesses == 0 ? "" : Table.counted(witnesses, "witness", "witnesses") + ", ")
                 + (down == 0 ? "" : Table.counted(down, "node", "nodes") + " down, ")
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " of " + Table.grouped(Slot.COUNT) + " slots covered"
                         : Table.counted(survey.primaries().stream().mapToLong(NodeReport::keys).sum(), "key", "keys"));

@@ -4,6 +4,7 @@ import io.granary.node.formation.Location;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.ClusterPromise;
+import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Formation;
@@ -11,6 +12,7 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Placement;
 import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.VoterSwitch;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +30,8 @@ import picocli.CommandLine.Parameters;
             "Creates a cluster from empty nodes.",
             "Each primary gets the same number of slots. Replicas are in other availability zones and on other hosts than "
                     + "their primaries if possible. The command returns when all nodes report that the cluster is ok. If it was "
-                    + "interrupted, run it again. If the nodes already form this cluster, nothing changes."})
+                    + "interrupted, run it again. If the nodes already form this cluster, nothing changes. Fewer than three "
+                    + "shards need --voters. A node with `cluster-witness yes` gets no data."})
 final class CreateCommand implements Callable<Integer> {
 
     private static final int PRIMARIES_LEAST = 3;
@@ -44,6 +47,9 @@ final class CreateCommand implements Callable<Integer> {
     @Option(names = "--promise", description = PromiseCommand.OPTION)
     private boolean promise;
 
+    @Option(names = "--voters", description = VotersCommand.OPTION)
+    private boolean voters;
+
     @Option(names = "--wait", description = "wait for nodes that do not reply yet")
     private boolean wait;
 
@@ -57,15 +63,16 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), replicas >= 0, "--replicas must be 0 at least");
         Usage.require(options.spec(), !promise || replicas > 0, "--promise needs a replica of each primary: add --replicas 1");
         int least = PRIMARIES_LEAST * (1 + replicas);
-        Usage.require(options.spec(), addresses.size() >= least,
-                "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least + " nodes with --replicas " + replicas);
+        Usage.require(options.spec(), voters || addresses.size() >= least, "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least
+                + " nodes with --replicas " + replicas + ". With --voters, one primary is enough");
+        Usage.require(options.spec(), addresses.size() >= ClusterVoters.USUAL, "--voters needs three nodes");
         Screen screen = options.screen();
         Deadline deadline = options.deadline();
         if (wait) {
             screen.say("... waiting until all nodes answer");
             deadline.await(() -> Survey.of(addresses, options.access()).reachable());
         }
-        Placement placement = Placement.of(addresses, locations(addresses), replicas);
+        Placement placement = placement(Survey.of(addresses, options.access()));
         Formation formation = new Formation(addresses, placement, options.access(), text -> screen.say("... " + text));
         if (formation.isFormed()) {
             return finish(addresses, formation.awaitOk(deadline), false, deadline);
@@ -76,9 +83,16 @@ final class CreateCommand implements Callable<Integer> {
         return finish(addresses, formation.form(deadline), true, deadline);
     }
 
-    private Map<Address, Location> locations(List<Address> addresses) {
-        return Survey.of(addresses, options.access()).reports().stream()
-                .collect(Collectors.toMap(NodeReport::address, NodeReport::location));
+    private Placement placement(Survey survey) throws IOException {
+        List<Address> withData = survey.reports().stream().filter(node -> !node.isWitness()).map(NodeReport::address).toList();
+        Usage.require(options.spec(), voters || withData.size() == survey.reports().size(), "a witness needs --voters");
+        Usage.require(options.spec(), withData.size() > replicas,
+                "--replicas " + replicas + " needs " + (1 + replicas) + " nodes that are no witnesses");
+        if (voters && !survey.voters().canBeNamed()) {
+            throw new IOException("--voters needs Granary 0.5 on all nodes, but they run " + Checkup.buildsText(survey.answering()));
+        }
+        return Placement.of(
+                withData, survey.reports().stream().collect(Collectors.toMap(NodeReport::address, NodeReport::location)), replicas);
     }
 
     private static void requirePossible(Formation formation) throws IOException {
@@ -114,6 +128,10 @@ final class CreateCommand implements Callable<Integer> {
     private Integer finish(List<Address> addresses, boolean ok, boolean created, Deadline deadline) throws IOException {
         Screen screen = options.screen();
         Survey survey = Survey.of(addresses, options.access());
+        if (ok && voters) {
+            screen.say("... naming the voters");
+            survey = new VoterSwitch(survey, options.access()).requireNamed(deadline);
+        }
         if (ok && promise) {
             survey = new PromiseSwitch(survey, options.access(), deadline, text -> screen.say("... " + text)).requireOn();
         }
@@ -121,6 +139,9 @@ final class CreateCommand implements Callable<Integer> {
         Map<String, Object> facts = CheckCommand.facts(survey, findings);
         facts.put("ok", ok);
         facts.put("created", created);
+        if (voters) {
+            facts.put("voters", survey.voters().facts());
+        }
         screen.print(facts);
         if (!ok) {
             findings.stream().filter(Finding::isProblem).forEach(finding -> screen.warn(finding.text()));
@@ -128,9 +149,13 @@ final class CreateCommand implements Callable<Integer> {
                     + "; create may be run again, and granary check says what is missing");
             return ExitCode.UNHEALTHY;
         }
-        screen.say(screen.good("The cluster is ok") + ": " + addresses.size() + " nodes, " + survey.primaries().size()
-                + " primaries" + (created ? String.format(Locale.ROOT, " (%.1f s)", deadline.elapsedSeconds())
-                : "; it was formed already"));
+        screen.say(screen.good("The cluster is ok") + ": " + addresses.size() + " nodes, "
+                + Table.counted(survey.dataPrimaries().size(), "primary", "primaries")
+                + (created ? String.format(Locale.ROOT, " (%.1f s)", deadline.elapsedSeconds()) : "; it was formed already"));
+        if (voters) {
+            screen.say("Voters: " + survey.voters().text());
+            survey.voters().findings().forEach(screen::say);
+        }
         if (promise) {
             screen.say(new ClusterPromise(survey));
         }

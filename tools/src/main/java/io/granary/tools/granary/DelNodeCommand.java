@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,7 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "del-node",
         description = {
             "Removes a node without slots from its cluster.",
-            "The replicas of the node get other primaries first. Then the other nodes forget the node, and the node is reset. "
+            "If the node is a named voter, a member without a vote gets its vote first; if there is none, the list shrinks. "
+                    + "The replicas of the node get other primaries. Then the other nodes forget the node, and the node is reset. "
                     + "The node may be down. If it may have the only copy of some writes, the command says so, and asks at a terminal. "
                     + "If a primary waits for its data, the command always asks."})
 final class DelNodeCommand implements Callable<Integer> {
@@ -53,6 +56,8 @@ final class DelNodeCommand implements Callable<Integer> {
             }
             // the operator may have taken long to answer
             Deadline deadline = options.deadline();
+            Optional<ClusterVoters> voters = leaving.moveVote(deadline);
+            voters.ifPresent(now -> screen.say("Voters: " + now.text()));
             Map<NodeReport, NodeReport> moved = leaving.moveReplicas(deadline).orElseThrow(() -> new IOException(
                     "a replica of " + leaver.address() + " has not got another primary's data after " + options.timeout()
                             + "; del-node may be repeated"));
@@ -63,6 +68,7 @@ final class DelNodeCommand implements Callable<Integer> {
             }
             tell(survey, leaver, moved, leaving.reset(deadline));
             leaving.warning().ifPresent(screen::warn);
+            voters.ifPresent(now -> now.findings().forEach(screen::say));
         }
         return ExitCode.OK;
     }

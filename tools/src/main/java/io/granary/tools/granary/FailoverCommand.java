@@ -11,6 +11,7 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.VoterSwitch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -57,7 +58,9 @@ final class FailoverCommand implements Callable<Integer> {
     private static final class Insistence {
         @Option(names = "--force", description = "do not wait for the old primary, which may be down")
         private boolean force;
-        @Option(names = "--takeover", description = "do not ask for votes; use it if most primaries are down")
+        @Option(names = "--takeover",
+                description = "do not ask for votes; use it if most voters are down. Named voters are then replaced as by `granary voters "
+                        + "--force`, and the command always asks")
         private boolean takeover;
 
         Manner manner() {
@@ -86,8 +89,7 @@ final class FailoverCommand implements Callable<Integer> {
                 requireRoomForClients(replica, survey);
             }
         }
-        options.consent().requireAtTerminal(
-                options.screen(), replicas.stream().flatMap(replica -> failover.loss(replica, manner()).stream()).toList());
+        List<NodeReport> forced = agree(survey, replicas.stream().flatMap(replica -> failover.loss(replica, manner()).stream()).toList());
         Deadline deadline = options.deadline();
         List<Map<String, Object>> facts = new ArrayList<>();
         boolean ok = true;
@@ -96,14 +98,40 @@ final class FailoverCommand implements Callable<Integer> {
             ok &= outcome.isPresent();
             facts.add(tell(replica, outcome));
         }
+        if (ok && !forced.isEmpty()) {
+            options.screen().say("Voters: " + new VoterSwitch(survey, options.access()).force(forced, deadline).voters().text());
+        }
         if (ok && hostName != null) {
-            Spreading.avoid(survey.answering().stream().filter(Host.named(hostName)::has).toList(), options.access());
+            Host host = Host.named(hostName);
+            if (survey.voters().areNamed() && !survey.voters().isMajority(node -> node.runs() && !host.has(node))) {
+                options.screen().warn("Without " + host + ", the voters have no majority. Change them before you stop it: granary voters");
+            }
+            Spreading.avoid(survey.answering().stream().filter(host::has).toList(), options.access());
         }
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("ok", ok);
         all.put("failovers", facts);
         options.screen().print(all);
         return ok ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    /**
+     * States the losses, and asks. Without a majority of the named voters, a new primary would get no lease.
+     *
+     * @return the voters to force after the failovers; empty if the present ones stay
+     */
+    private List<NodeReport> agree(Survey survey, List<String> losses) throws IOException {
+        if (manner() != Manner.TAKEOVER || !survey.voters().lackMajority()) {
+            options.consent().requireAtTerminal(options.screen(), losses);
+            return List.of();
+        }
+        List<NodeReport> voters = survey.voters().survivors();
+        VoterSwitch change = new VoterSwitch(survey, options.access());
+        change.requireLostMajority(voters);
+        losses.forEach(options.screen()::sayAlways);
+        options.screen().sayAlways(change.loss(voters));
+        options.consent().require(options.screen(), "Do this?");
+        return voters;
     }
 
     /** The clients of a standalone server keep their connections only if the old owner can pass them on, and the new one takes them. */

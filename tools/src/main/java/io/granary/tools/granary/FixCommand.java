@@ -5,6 +5,7 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.ClusterUnhealthy;
+import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
@@ -52,7 +53,8 @@ final class FixCommand implements Callable<Integer> {
             "--cluster-fix-with-unreachable-primaries", "--cluster-fix-with-unreachable-masters"},
             description = "give up the primaries that are down. A running replica takes over with the data that it has. The slots of a "
                     + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys. "
-                    + "If a move of slots is undecided, the cluster also forgets these primaries and their replicas")
+                    + "If a move of slots is undecided, the cluster also forgets these primaries and their replicas. "
+                    + "If the named voters have lost their majority, running nodes get the votes")
     private boolean unreachablePrimaries;
 
     @Option(names = {"--replace", "--cluster-replace"},
@@ -110,7 +112,7 @@ final class FixCommand implements Callable<Integer> {
             options.deadline().await(() -> hearsay(options.cluster(node).members()).isEmpty());
             survey = options.cluster(node).members();
         }
-        boolean givesUp = survey.owners().stream().anyMatch(owner -> !owner.runs());
+        boolean givesUp = survey.owners().stream().anyMatch(owner -> !owner.runs()) || survey.voters().lackMajority();
         // such a node may serve clients, or be the replica that has the keys
         List<String> untold = survey.reports().stream()
                 .filter(each -> each.runs() && !each.reachable() && (givesUp || !each.slots().isEmpty()))
@@ -123,7 +125,7 @@ final class FixCommand implements Callable<Integer> {
                     .filter(finding -> finding.urgency() == Finding.Urgency.OWNER_DOWN).map(Finding::withAdvice).findFirst();
         }
         if (reason.isEmpty() && !unreachablePrimaries) {
-            reason = absentTarget(survey);
+            reason = absentTarget(survey).or(survey.voters()::objection);
         }
         if (reason.isPresent()) {
             throw new ClusterUnhealthy(reason.get());
@@ -154,17 +156,15 @@ final class FixCommand implements Callable<Integer> {
         return survey;
     }
 
-    /** Names a primary that does not answer this tool, but another node. It still has its keys, and may serve clients. */
+    /** Names a primary or voter that the repair would give up, although another node hears it. */
     private static Optional<String> hearsay(Survey survey) {
-        return hearsay(survey, survey.owners());
+        ClusterVoters voters = survey.voters();
+        return hearsay(survey, survey.owners()).or(() -> survey.hearsay(voters.lackMajority() ? voters.nodes() : List.of())
+                .map(heard -> heard + ", so it keeps its vote; nothing was changed"));
     }
 
     private static Optional<String> hearsay(Survey survey, List<NodeReport> nodes) {
-        return nodes.stream().filter(owner -> !owner.runs()).flatMap(owner -> survey.answering().stream()
-                .filter(witness -> witness.known().stream()
-                        .anyMatch(entry -> entry.id().equals(owner.id()) && entry.connected() && !entry.isFailing()))
-                .map(witness -> owner.address() + " does not answer this tool (" + owner.problem() + "), but " + witness.address()
-                        + " hears it, so it keeps its slots; nothing was changed")).findFirst();
+        return survey.hearsay(nodes).map(heard -> heard + ", so it keeps its slots; nothing was changed");
     }
 
     /**

@@ -45,7 +45,7 @@ record NodeActivity(NodeReport report, @Nullable NodeReport primary) {
     }
 
     String role() {
-        return !report.hasEntry() ? NOTHING : report.self().role();
+        return !report.hasEntry() ? NOTHING : report.role();
     }
 
     /** The address of the primary that the node follows. */

@@ -26,6 +26,9 @@ final class NodeFacts {
         if (!report.isPrimary()) {
             facts.put("primary", report.self().primaryId());
         }
+        if (report.isWitness()) {
+            facts.put("witness", true);
+        }
         facts.put("version", report.version());
         facts.put("build", report.build());
         if (!report.zone().isEmpty()) {

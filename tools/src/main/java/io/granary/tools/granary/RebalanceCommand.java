@@ -86,6 +86,8 @@ final class RebalanceCommand implements Callable<Integer> {
         show(verb, survey, holders, costs, plan);
         verb.requireRoom(survey, plan);
         new ClusterPromise(survey).requireFitForSlots(plan.targets(), verb.screen()::warn);
+        survey.voters().beforeShrinkingTo(plan.after(holders).values().stream().filter(slots -> !slots.isEmpty()).count())
+                .ifPresent(verb.screen()::warn);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         facts.put("by", measure.toString());
         facts.put("nodes", shares(survey, holders, costs, plan));
@@ -115,10 +117,10 @@ final class RebalanceCommand implements Callable<Integer> {
         for (Weight each : weights) {
             NodeReport named = options.node(survey, each.node());
             // a primary that an earlier run emptied may have become a replica
-            Usage.require(options.spec(), named.isPrimary() || each.weight() == 0, each.node() + " is no primary");
+            Usage.require(options.spec(), named.isPrimary() && !named.isWitness() || each.weight() == 0, each.node() + " is no primary");
             byId.put(named.id(), each.weight());
         }
-        List<Holder> holders = survey.primaries().stream()
+        List<Holder> holders = survey.dataPrimaries().stream()
                 .map(primary -> new Holder(
                         primary.id(), leftovers.slotsThen(primary), byId.getOrDefault(primary.id(), 1.0)))
                 .filter(holder -> useEmpty || !holder.slots().isEmpty()).toList();

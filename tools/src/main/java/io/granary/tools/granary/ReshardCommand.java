@@ -94,7 +94,7 @@ final class ReshardCommand implements Callable<Integer> {
 
     private NodeReport primary(Survey survey, String name) throws IOException {
         NodeReport found = options.node(survey, name);
-        if (!found.isPrimary() || !found.reachable()) {
+        if (!found.isPrimary() || found.isWitness() || !found.reachable()) {
             throw new IOException("node " + name + " is no primary that answers");
         }
         return found;

@@ -72,6 +72,9 @@ final class StatusCommand implements Callable<Integer> {
             }
             builds(survey).ifPresent(screen::say);
             ClusterPromise.of(survey).ifPresent(screen::say);
+            if (survey.voters().areNamed()) {
+                screen.say("Voters: " + survey.voters().text());
+            }
             Survival.of(survey).ifPresent(survival -> screen.say("Survives: " + survival.withAdvice()));
             SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
@@ -112,7 +115,7 @@ final class StatusCommand implements Callable<Integer> {
             if (report.problem() == null) {
                 NodeEntry self = report.self();
                 table.row(self.id().substring(0, SHORT_ID), report.address().toString(), report.zone().isEmpty() ? "-" : report.zone(),
-                        self.role(), primary(self, survey), report.state(), Table.grouped(self.slotCount()), ranges(self.slots()),
+                        report.role(), primary(self, survey), report.state(), Table.grouped(self.slotCount()), ranges(self.slots()),
                         Table.grouped(report.keys()),
                         report.info().text("used_memory_human"), uptime(report.info().number("uptime_in_seconds")));
             } else {
@@ -209,6 +212,9 @@ final class StatusCommand implements Callable<Integer> {
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
         facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         ClusterPromise.of(survey).ifPresent(promise -> facts.put("promise", promise.facts()));
+        if (survey.voters().areNamed()) {
+            facts.put("voters", survey.voters().facts());
+        }
         Survival.of(survey).ifPresent(survival -> facts.put("survives", survival.facts()));
         SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(

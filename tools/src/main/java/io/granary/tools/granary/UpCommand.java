@@ -6,16 +6,19 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.RedisUri;
 import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
+import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.LocalCluster;
 import io.granary.tools.cluster.Lockout;
+import io.granary.tools.cluster.Placement;
 import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Reason;
 import io.granary.tools.cluster.SharedPorts;
 import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.Survival;
+import io.granary.tools.cluster.VoterSwitch;
 import io.granary.tools.cluster.WayIn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,11 +55,17 @@ final class UpCommand implements Callable<Integer> {
     private @Nullable Integer nodes;
 
     @Option(names = "--replicas", paramLabel = "R",
-            description = "the number of replicas of each primary in a new cluster (default: 1 with six nodes or more)")
+            description = "the number of replicas of each primary in a new cluster (default: 1 with a witness, or six nodes or more)")
     private @Nullable Integer replicas;
 
     @Option(names = "--promise", description = PromiseCommand.OPTION + ". A new cluster also gets the append-only file")
     private boolean promise;
+
+    @Option(names = "--voters", description = VotersCommand.OPTION)
+    private boolean voters;
+
+    @Option(names = "--witness", description = "as --voters, and the last node is a witness: it votes, and has no data")
+    private boolean witness;
 
     @Option(names = "--port", paramLabel = "PORT",
             description = "the first node's port, the others follow (default: that of the data folder's first node, else "
@@ -127,6 +136,8 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
         Usage.require(spec, !promise || !LocalCluster.existing(data.path()).nodes().isEmpty() || replicas(cluster) > 0,
                 "--promise needs a replica of each primary: six nodes, or --replicas 1");
+        voters |= witness;
+        Usage.require(spec, !voters || count >= ClusterVoters.USUAL, "--voters and --witness need three nodes");
         Screen screen = output.screen(spec);
         Deadline deadline = Deadline.inSeconds(timeoutSeconds);
         Access access = credentials.access(ANSWER_MS_MAX);
@@ -138,7 +149,8 @@ final class UpCommand implements Callable<Integer> {
             directives.add("appendonly yes");
         }
         cluster.configure(access,
-                node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)))
+                node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)),
+                        isWitness(node, cluster) ? List.of("cluster-witness yes") : List.<String>of())
                 .flatMap(List::stream).toList());
         WayIn wayIn = new WayIn();
         if (rescue) {
@@ -161,6 +173,7 @@ final class UpCommand implements Callable<Integer> {
         boolean formed = form(cluster, access, deadline);
         Optional<Survey> settled = formed ? Optional.of(settle(cluster, access, deadline)) : Optional.empty();
         Optional<ClusterPromise> promised = settled.flatMap(ClusterPromise::of);
+        Optional<ClusterVoters> named = settled.map(Survey::voters).filter(ClusterVoters::areNamed);
         Optional<Survival> survival = settled.flatMap(Survival::of);
         Optional<SiteRole> site = settled.flatMap(SiteRole::of);
         long copied = formed && source != null
@@ -180,6 +193,7 @@ final class UpCommand implements Callable<Integer> {
                 screen.say("  copied    " + Table.counted(copied, "key", "keys") + " from " + source);
             }
             promised.ifPresent(known -> screen.say("  promise   " + known.text()));
+            named.ifPresent(known -> screen.say("  voters    " + known.text()));
             survival.ifPresent(known -> screen.say("  survives  " + known.text()));
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
@@ -208,6 +222,7 @@ final class UpCommand implements Callable<Integer> {
             facts.put("copiedKeys", copied);
         }
         promised.ifPresent(known -> facts.put("promise", known.facts()));
+        named.ifPresent(known -> facts.put("voters", known.facts()));
         survival.ifPresent(known -> facts.put("survives", known.facts()));
         site.ifPresent(known -> facts.put("site", known.facts()));
         screen.print(facts);
@@ -246,6 +261,7 @@ final class UpCommand implements Callable<Integer> {
         String name = words[0].toLowerCase(Locale.ROOT);
         Usage.require(spec, !OWN_DIRECTIVES.contains(name), "--directive cannot set " + name + ", which this command chooses");
         Usage.require(spec, !name.equals("sentinel-port"), "each node needs its own sentinel-port: use --sentinel-port");
+        Usage.require(spec, !name.equals("cluster-witness"), "not all nodes can be witnesses: use --witness");
     }
 
     /** Takes the data of the other cluster. The new cluster must not have data of its own. */
@@ -282,19 +298,27 @@ final class UpCommand implements Callable<Integer> {
     /** If a node fails meanwhile, the others go on: they may serve clients already, or have the last copy of a shard. */
     private boolean form(LocalCluster cluster, Access access, Deadline deadline) throws ClusterUnhealthy {
         try {
-            return new Formation(cluster.addresses(), replicas(cluster), access).form(deadline);
+            List<Address> withData = cluster.addresses().stream().filter(node -> !isWitness(node, cluster)).toList();
+            return new Formation(cluster.addresses(), Placement.of(withData, Map.of(), replicas(cluster)), access, _ -> { }).form(deadline);
         } catch (IOException failure) {
             throw othersRun(Reason.of(failure), cluster, access);
         }
     }
 
-    private int replicas(LocalCluster cluster) {
-        return replicas != null ? replicas : cluster.replicasByDefault();
+    private boolean isWitness(Address node, LocalCluster cluster) {
+        return witness && node.port() == cluster.lastPort();
     }
 
-    /** Turns the promise on if the user has asked for it. Returns the cluster afterwards. */
+    private int replicas(LocalCluster cluster) {
+        return replicas != null ? replicas : witness ? 1 : cluster.replicasByDefault();
+    }
+
+    /** Names voters and turns the promise on, as far as the user has asked for it. Returns the cluster afterwards. */
     private Survey settle(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
         Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
+        if (voters) {
+            survey = new VoterSwitch(survey, access).requireNamed(deadline);
+        }
         PromiseSwitch change = new PromiseSwitch(survey, access, deadline, _ -> { });
         return promise ? change.requireOn() : change.settled();
     }

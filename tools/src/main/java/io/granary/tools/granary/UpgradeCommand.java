@@ -127,7 +127,7 @@ final class UpgradeCommand implements Callable<Integer> {
         List<Map<String, Object>> facts = new ArrayList<>();
         for (NodeReport each : nodes) {
             String line = command.lineFor(each.address());
-            table.row(each.address().toString(), each.self().role(), each.build(), line);
+            table.row(each.address().toString(), each.role(), each.build(), line);
             facts.add(Map.of("node", each.address().toString(), "role", each.self().role(), "version", each.version(), "command", line));
         }
         options.screen().print(table);
@@ -154,7 +154,7 @@ final class UpgradeCommand implements Callable<Integer> {
         @Override
         public void restarting(NodeReport each) {
             touched = true;
-            options.screen().say("Restarting " + each.address() + " (" + each.self().role() + ", " + each.build() + ")");
+            options.screen().say("Restarting " + each.address() + " (" + each.role() + ", " + each.build() + ")");
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.granary.node.config.Promise;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.ClusterUnhealthy;
+import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
@@ -22,8 +23,15 @@ final class RestartRules {
 
     private RestartRules() {}
 
-    /** Requires of each shard with slots that a replica can take over, and that writes go on without any one replica. */
+    /** Requires of each shard with slots that a replica can take over, and that writes go on without any one replica or voter. */
     static void require(Survey survey, Links links) throws IOException {
+        ClusterVoters voters = survey.voters();
+        for (NodeReport voter : voters.nodes()) {
+            if (voters.areNamed() && !voters.isMajority(node -> node.runs() && !node.equals(voter))) {
+                throw new ClusterUnhealthy("the voters would have no majority while " + voter.address() + " restarts, so writes would be "
+                        + "refused. Name three voters with granary voters --set, or run " + survey.command("voters", "--owners"));
+            }
+        }
         for (NodeReport primary : survey.primaries()) {
             if (!primary.slots().isEmpty()) {
                 requireSpare(survey, primary, links);

@@ -25,7 +25,7 @@ class OperationsTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
     /** In this order a story continues from one page on the next. */
-    private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in")
+    private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in", "three-nodes")
             .map(name -> REPOSITORY.resolve("docs/operating").resolve(name + ".md")).toList();
     private static final int REPORT_LINES = 30;
     private static final List<String> TOOLS = List.of("bash", "curl", "setsid", "openssl", "redis-cli", "redis-server");

@@ -83,13 +83,13 @@ class LauncherTest {
 
     @Test
     void aNewClusterWithThePromiseHasTheAppendOnlyFileAndSaysWhatItSurvives() throws IOException {
-        int port = NodePorts.next(3) + 1;
+        int port = NodePorts.next(4) + 1;
         try {
-            assertThat(printed("up", "--promise", "--nodes", "2", "--replicas", "1", "--port", Integer.toString(port)))
-                    .containsPattern("survives  not .* an automatic failover needs three primaries");
+            assertThat(printed("up", "--promise", "--nodes", "3", "--witness", "--port", Integer.toString(port)))
+                    .contains(":" + (port + 2) + " (witness)", "survives  the loss of any one node");
             assertThat(tell(port, "INFO", "persistence")).contains("aof_enabled:1");
         } finally {
-            assertThat(json("down").path("stopped").asInt()).isEqualTo(2);
+            assertThat(json("down").path("stopped").asInt()).isEqualTo(3);
         }
     }
 

@@ -38,12 +38,26 @@ class OperatorTest extends WithOperator {
     /** Seeds in a row take turns with the settings. */
     @Simulated(seeds = 12)
     void theAdviceRepairsTheCluster() throws IOException {
+        play(false);
+    }
+
+    @Simulated(seeds = 3)
+    void theAdviceRepairsAClusterWithNamedVoters() throws IOException {
+        play(true);
+    }
+
+    private void play(boolean named) throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         // after another fault, the folder that is set back may have the only copy of a write
         List<Fault> faults = Stream.generate(() -> Fault.random(random)).limit(random.nextInt(1, FAULTS_MAX + 1))
                 .sorted(Comparator.comparing(fault -> fault.kind() != Kind.OLDER_FOLDER)).toList();
-        try (Site site = Site.random(folders, Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)], random)) {
+        Setting setting = Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)];
+        try (Site site = named ? Site.small(folders, setting, random) : Site.random(folders, setting, random)) {
             site.form();
+            if (named) {
+                List<String> voters = site.servers().stream().limit(3).map(SimulatedServer::address).toList();
+                Run.expecting(0, "voters", voters.getFirst(), "--set", String.join(",", voters), "-a", Site.OLD_PASSWORD);
+            }
             Clients clients = new Clients(site);
             clients.fill();
             site.takeSnapshots();

@@ -87,11 +87,18 @@ final class Site implements AutoCloseable {
         return new Site(folders, setting, nodeTimeoutMs, count, replicas, more);
     }
 
+    /** One shard of three nodes, or two shards of two. */
+    static Site small(Path folders, Setting setting, RandomGenerator random) throws IOException {
+        int count = random.nextInt(1, 3);
+        return new Site(folders, setting, 1000, count, 3 - count, List.of());
+    }
+
     /** Starts an empty node on a new machine. */
-    SimulatedServer newServer(String zone, String password) throws IOException {
+    SimulatedServer newServer(String zone, String password, String... more) throws IOException {
         int standalonePort = NodePorts.next();
         List<String> own = new ArrayList<>(directives);
         own.addAll(List.of("--standalone-port", Integer.toString(standalonePort), "--requirepass", password, "--masterauth", password));
+        own.addAll(List.of(more));
         if (setting.hasZones()) {
             own.addAll(List.of("--availability-zone", zone));
         }

@@ -52,9 +52,10 @@ class SurvivalAdviceTest extends WithOperator {
 
     @Simulated
     @Tag("system")
-    void oneShardGetsTwoMore() throws IOException {
+    void oneShardGetsAThirdNodeAndVoters() throws IOException {
         try (Site site = site(Setting.DEFAULT, "ab")) {
-            assertThat(follow(site).getFirst()).contains("an automatic failover needs three primaries with slots, and the cluster has 1");
+            assertThat(follow(site)).satisfiesExactly(
+                    line -> assertThat(line).contains("the cluster has 1", "add-node"), line -> assertThat(line).contains("--set"));
         }
     }
 
