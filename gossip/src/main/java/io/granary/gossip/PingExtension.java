@@ -26,10 +26,14 @@ public sealed interface PingExtension {
     record ForgottenNode(NodeId id, long ttlS) implements PingExtension {}
 
     /** What the sender knows of owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
-    sealed interface OfOwners extends PingExtension permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, VoterMessage {}
+    sealed interface OfOwners extends PingExtension
+            permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage {}
 
     /** The latest list that the sender knows. Each question and each answer has it, unless it is {@link VoterList#FIRST}. */
     record KnownVoters(VoterList list) implements OfOwners {}
+
+    /** The shard of a third node, for a new voter that may never have heard that node. */
+    record ShardOf(NodeId node, String shard) implements OfOwners {}
 
     /** A digest of the IDs of all shards with slots. */
     record VotingShards(long digest) implements OfOwners {}

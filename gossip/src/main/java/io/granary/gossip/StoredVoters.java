@@ -19,4 +19,9 @@ public record StoredVoters(VoterList list, Ballot promised, @Nullable Proposal a
     public boolean isEmpty() {
         return list.version() == 0 && promised.counter() == 0;
     }
+
+    /** Whether voters are named, or other nodes may already have begun to count them. */
+    public boolean mayBeNamed() {
+        return list.isNamed() || accepted != null && !accepted.voters().isEmpty();
+    }
 }

@@ -30,7 +30,9 @@ public record VoterMessage(Kind kind, Ballot ballot, @Nullable Proposal proposal
         /** The sender has told all that it knows, and has stored this version. */
         TAUGHT,
         /** The sender has learned, and has outwaited the pledges of the old voters. */
-        READY
+        READY,
+        /** The receiver is no member for the sender, so the list may be that of another cluster. */
+        STRANGER
     }
 
     /** The rank of an attempt to choose the next voters. No two attempts have the same. */

@@ -117,6 +117,7 @@ public final class Lease {
     void agreeTo(Node candidate, BusHeader request) {
         if (request.spares(state.myself.id) && (!isContested() || unresolved.agrees(state.myself, candidate, request.currentEpoch()))) {
             agreedEpoch = request.currentEpoch();
+            seenChanges = -1;
         }
     }
 

@@ -81,6 +81,9 @@ public final class Pledges {
 
     /** Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no pledge. */
     public int give(Node primary, BusHeader ping) {
+        primary.renewsLease = primary.ownsSlots() && state.voters.names(state.myself)
+                && state.nowMs - primary.pingReceivedMs < lengthMs(state);
+        primary.pingReceivedMs = state.nowMs;
         if (!deserves(primary, ping) || !storeClaim(primary)) {
             return 0;
         }

@@ -1,8 +1,11 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.GossipSection;
 import io.granary.gossip.state.Messages;
@@ -65,6 +68,7 @@ public final class UnresolvedElections {
     private final Messages messages;
     private final DepartedVoters departed;
     private final Map<Node, Elections> elections = new WeakHashMap<>();
+    private long doubtedMs;
 
     public UnresolvedElections(ClusterState state, Messages messages) {
         this.state = state;
@@ -113,7 +117,34 @@ public final class UnresolvedElections {
         Node node = entry.contestedEpoch() == 0 ? null : state.node(entry.id());
         if (node != null && !node.is(NodeFlag.HANDSHAKE) && entry.contestedEpoch() > of(node).settledEpoch) {
             note(node, entry.contestedEpoch());
+        } else if (node == state.myself && entry.contestedEpoch() >= state.myself.configEpoch) {
+            doubtedMs = state.nowMs;
         }
+    }
+
+    /** An old voter has told this new one its contests. This node may have settled them only because it did not know the whole shard. */
+    public void learn(BusMessage.Heartbeat lesson) {
+        for (PingExtension extension : lesson.extensions()) {
+            if (extension instanceof PingExtension.ShardOf(NodeId id, String shard) && state.node(id) instanceof Node node
+                    && node != state.myself && node.dataReceivedMs == 0) {
+                node.shard(shard);
+            }
+        }
+        for (GossipEntry entry : lesson.gossip()) {
+            Node node = state.node(entry.id());
+            if (node != null && node != state.myself) {
+                of(node).settledEpoch = 0;
+                heardOf(entry);
+            }
+        }
+    }
+
+    /**
+     * Whether another node still reports a contest that this primary has settled. It may have missed the last answer of the candidate.
+     * Among a few named voters, the lease may depend on that one node.
+     */
+    boolean isDoubted() {
+        return state.voters.list().isNamed() && state.nowMs - doubtedMs < Pledges.lengthMs(state);
     }
 
     private void note(Node node, long epoch) {

@@ -5,7 +5,6 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
-import io.granary.gossip.VoterList;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.KnownOwners;
 import io.granary.gossip.state.Link;
@@ -146,19 +145,18 @@ public final class Votes {
 
     /** Another node asks for a vote. */
     public void requested(Node candidate, BusHeader request, Link link) {
-        if (!knowsTheVoters(candidate, link)) {
-            messages.pong(link);
-        } else if (state.voters.includes(state.myself)) {
+        if (!state.voters.includes(state.myself)) {
+            lease.agreeTo(candidate, request);
+        } else if (knowsTheVoters(candidate, link)) {
             decide(new Request(candidate, request, () -> knowsTheVoters(candidate, link), () -> vote(candidate, request, link)));
         } else {
-            lease.agreeTo(candidate, request);
+            messages.pong(link);
         }
     }
 
     /** A vote has no room for the version of the list. So a candidate gets none that it would count in an earlier version. */
     private boolean knowsTheVoters(Node candidate, Link link) {
-        VoterList list = state.voters.list();
-        return link.votersVersion >= list.version() || !candidate.countsNamedVoters && !list.isNamed();
+        return link.votersVersion >= state.voters.list().version() || !candidate.countsNamedVoters;
     }
 
     /** Grants the vote at once, or later if a pledge forbids it now. If this node refuses the vote, it logs the reason. */

@@ -146,7 +146,7 @@ public final class Gossip {
         this.duplicates = new Duplicates(state, links, messages);
         this.failures = new FailureDetector(state, messages, safety.pledges());
         this.rollCall = new RollCall(state, messages);
-        this.voters = new VoterChange(state, messages, safety.votes(), known, this::votersChanged);
+        this.voters = new VoterChange(state, messages, safety, known, this::votersChanged);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(

@@ -115,6 +115,10 @@ final class Reception {
     void received(Link link, BusMessage message) {
         messages.count(message);
         Node sender = member(message.header());
+        if (sender != null && state.voters.list().isNamed() && !message.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
+            // gossip has brought a node that counts other majorities, and it is soon regarded as failed
+            return;
+        }
         if (sender != null && (!duplicates.admits(link, sender, message.header()) || link.inbound && !links.identify(link, sender))) {
             return;
         }

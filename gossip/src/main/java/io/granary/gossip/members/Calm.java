@@ -60,6 +60,7 @@ public final class Calm {
                 && !node.isFailing()
                 && !node.is(NodeFlag.HANDSHAKE)
                 && !node.meeting
+                && !(node.renewsLease && node.askedMs <= node.pingReceivedMs)
                 && (node.pingSentMs == 0 || node.pingSentMs == state.nowMs && !mayCallTheRoll());
     }
 

@@ -58,7 +58,7 @@ final class NodesFileText {
             separator = ",";
         }
         if (!file.voters().isEmpty()) {
-            text.append(file.voters().list().isNamed() ? " voters " : " newcomer " + SKIPPED_VOTERS).append(VotersText.of(file.voters()));
+            text.append(file.voters().mayBeNamed() ? " voters " : " newcomer " + SKIPPED_VOTERS).append(VotersText.of(file.voters()));
         }
         if (file.newcomer()) {
             text.append(NEWCOMER);

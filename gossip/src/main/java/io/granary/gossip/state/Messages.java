@@ -158,8 +158,10 @@ public final class Messages {
 
     /** The answer to a node that is unknown here but may know this node and wait for its names. */
     public void introduce(Link link, BusHeader stranger) {
-        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS),
-                withVoters(stranger.has(BusHeader.COUNTS_NAMED_VOTERS), List.of()));
+        boolean tellsVoters = state.voters.list().version() > 0 && stranger.has(BusHeader.COUNTS_NAMED_VOTERS);
+        List<PingExtension> voters = !tellsVoters ? List.of()
+                : List.of(new PingExtension.KnownVoters(state.voters.list()), new VoterMessage(VoterMessage.Kind.STRANGER));
+        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS), voters);
         if (stranger.stamp() != null) {
             sender.sendAnyway(link, pong);
         } else {
@@ -338,14 +340,10 @@ public final class Messages {
 
     // -- the list of voters
 
-    private List<PingExtension> withVoters(@Nullable Node receiver, List<PingExtension> others) {
-        return withVoters(receiver != null && receiver.countsNamedVoters, others);
-    }
-
     /** Redis would log a warning for each list, and can only be a member while the owners vote. */
-    private List<PingExtension> withVoters(boolean understood, List<PingExtension> others) {
+    private List<PingExtension> withVoters(@Nullable Node receiver, List<PingExtension> others) {
         VoterList list = state.voters.list();
-        if (list.version() == 0 || !list.isNamed() && !understood) {
+        if (list.version() == 0 || !list.isNamed() && (receiver == null || !receiver.countsNamedVoters)) {
             return others;
         }
         List<PingExtension> all = new ArrayList<>(others);
@@ -355,8 +353,13 @@ public final class Messages {
 
     /** Sends a step of a change of the voters, and the contested nodes, once all that this node knows is on disk. */
     public void send(Link link, VoterMessage message) {
-        List<PingExtension> told = withVoters(link.node,
-                message.kind() == VoterMessage.Kind.LEARN ? List.of(message, knownOwners.claims()) : List.of(message));
+        List<PingExtension> step = new ArrayList<>(List.of(message));
+        if (message.kind() == VoterMessage.Kind.LEARN) {
+            step.add(knownOwners.claims());
+        } else if (message.kind() == VoterMessage.Kind.TAUGHT) {
+            rivals().forEach(node -> step.add(new PingExtension.ShardOf(node.id, node.shard())));
+        }
+        List<PingExtension> told = withVoters(link.node, step);
         if (message.kind() == VoterMessage.Kind.CHECKED) {
             // a voter whose disk hangs must not prevent its replacement
             sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), told));
@@ -367,7 +370,14 @@ public final class Messages {
         }
     }
 
-    /** As before, to each of these nodes that is connected. */
+    /** The nodes of the shards with a contest. A node that seems to be alone in its shard may only have a placeholder for its ID. */
+    private Stream<Node> rivals() {
+        return state.contested().stream().map(Node::shard).distinct()
+                .map(shard -> state.nodes().stream().filter(node -> node.shard().equals(shard)).toList())
+                .filter(shard -> shard.size() > 1).flatMap(List::stream).limit(2 * GossipSection.ENTRIES_LIMIT);
+    }
+
+    /** As {@link #send(Link, VoterMessage)}, to each of these nodes that is connected. */
     public void send(List<Node> nodes, VoterMessage message) {
         for (Node node : nodes) {
             Link link = BusSender.linkTo(node);

@@ -77,6 +77,9 @@ public final class Node {
 
     public long pongReceivedMs;
     public long dataReceivedMs;
+    public long pingReceivedMs;
+    /** Whether the node is a primary that has lately asked this named voter for pledges without a gap. */
+    public boolean renewsLease;
 
     /**
      * The sequence number of the last ping to the node, or 0 if the node has answered it. {@code askedMs} is when that ping was

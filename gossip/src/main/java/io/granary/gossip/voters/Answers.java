@@ -27,6 +27,12 @@ final class Answers {
         return state.nodes().stream().filter(node -> !node.is(NodeFlag.HANDSHAKE)).toList();
     }
 
+    /** Whether a node answers. A primary keeps its FAIL for a while although it does. */
+    static boolean runs(ClusterState state, Node node) {
+        return node == state.myself
+                || node.openLink() != null && (!node.isFailing() || state.nowMs - node.dataReceivedMs < state.settings.nodeTimeoutMs());
+    }
+
     /** The nodes that speak for some voters. Any member may become an owner at any time, so all speak for the owners. */
     static List<Node> speakers(ClusterState state, List<NodeId> voters) {
         return Electorate.of(voters, members(state), state::node).members();

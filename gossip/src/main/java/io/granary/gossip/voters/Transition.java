@@ -130,9 +130,7 @@ final class Transition {
                 list.forced() ? Answers.members(state).stream().filter(this::mayRun).toList() : Answers.speakers(state, list.voters()));
     }
 
-    /** A primary that waits for its replica keeps its FAIL, although it answers. */
     private boolean mayRun(Node node) {
-        boolean heard = node.openLink() != null && state.nowMs - node.dataReceivedMs < state.settings.nodeTimeoutMs();
-        return heard || !node.isFailing() && !node.is(NodeFlag.NOADDR);
+        return Answers.runs(state, node) || !node.isFailing() && !node.is(NodeFlag.NOADDR);
     }
 }

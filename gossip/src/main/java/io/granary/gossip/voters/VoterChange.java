@@ -9,6 +9,8 @@ import io.granary.gossip.StoredVoters;
 import io.granary.gossip.VoterList;
 import io.granary.gossip.VoterMessage;
 import io.granary.gossip.VoterMessage.Kind;
+import io.granary.gossip.failover.FailoverSafety;
+import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
@@ -31,20 +33,22 @@ public final class VoterChange {
     private final ClusterState state;
     private final Messages messages;
     private final Votes votes;
+    private final UnresolvedElections unresolved;
     private final RemoteGrants grants;
     private final Runnable dropAnswers;
     private final VoterOrders orders;
 
     private VoterChoice choice;
     private @Nullable Transition transition;
-    /** Since when this node has this version; -1 before its first step. */
+    /** Since when this node waits for the next version; -1 if it does not. */
     private long sinceMs = -1;
 
     /** @param dropAnswers makes the other parts forget the answers of the former version */
-    public VoterChange(ClusterState state, Messages messages, Votes votes, RemoteGrants grants, Runnable dropAnswers) {
+    public VoterChange(ClusterState state, Messages messages, FailoverSafety safety, RemoteGrants grants, Runnable dropAnswers) {
         this.state = state;
         this.messages = messages;
-        this.votes = votes;
+        this.votes = safety.votes();
+        this.unresolved = safety.unresolved();
         this.grants = grants;
         this.dropAnswers = dropAnswers;
         orders = new VoterOrders(state);
@@ -95,9 +99,9 @@ public final class VoterChange {
     }
 
     public void asked(long number, OperatorRequest.SetVoters request) {
-        List<NodeId> voters = orders.admit(number, request);
-        if (voters != null && request.force()) {
-            VoterList list = state.voters.list();
+        List<NodeId> voters = orders.admit(number, request, isOverdue());
+        VoterList list = state.voters.list();
+        if (voters != null && request.force() && !(list.forced() && list.target().equals(voters))) {
             state.warning("CLUSTER VOTERS FORCE gives up all that only the silent nodes know. They must not start again with their files");
             announce(new VoterList(list.version() + FORCED_LEAP + state.random.nextInt(FORCED_LEAP), list.voters(), voters, true));
         }
@@ -110,7 +114,7 @@ public final class VoterChange {
             sender.witness = !sender.witness;
             state.learned(true);
         }
-        if (message instanceof BusMessage.Heartbeat heartbeat) {
+        if (message instanceof BusMessage.Heartbeat heartbeat && !isForStranger(heartbeat)) {
             VoterList told = heartbeat.voters();
             link.votersVersion = Math.max(link.votersVersion, told.version());
             if (told.version() > state.voters.list().version()) {
@@ -119,10 +123,14 @@ public final class VoterChange {
         }
     }
 
+    private static boolean isForStranger(BusMessage.Heartbeat heartbeat) {
+        return heartbeat.extension(VoterMessage.class) instanceof VoterMessage message && message.kind() == Kind.STRANGER;
+    }
+
     /** To be called for each heartbeat of a member, when this node has taken over all else in it. */
     public void told(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
         VoterMessage message = heartbeat.extension(VoterMessage.class);
-        if (message == null) {
+        if (message == null || isForStranger(heartbeat)) {
             return;
         }
         if (heartbeat.voters().version() < state.voters.list().version()) {
@@ -133,6 +141,7 @@ public final class VoterChange {
             transition.teach(link,
                     Objects.requireNonNullElse(heartbeat.extension(PingExtension.KnownClaims.class), PingExtension.KnownClaims.NONE));
         } else if (message.kind() == Kind.TAUGHT) {
+            unresolved.learn(heartbeat);
             transition.taughtBy(sender);
         } else if (message.kind() == Kind.READY) {
             transition.ready(sender);
@@ -148,16 +157,20 @@ public final class VoterChange {
         if (transition != null && transition.step()) {
             announce(state.voters.list().completed());
         }
-        sinceMs = sinceMs < 0 ? state.nowMs : sinceMs;
+        sinceMs = transition == null && choice.accepted() == null ? -1 : sinceMs < 0 ? state.nowMs : sinceMs;
         orders.step(this::awaited);
     }
 
     private List<NodeId> awaited() {
-        return (transition == null ? choice.awaited() : transition.awaited()).stream().map(node -> node.id).toList();
+        return transition == null ? choice.missing() : transition.awaited().stream().map(node -> node.id).toList();
     }
 
     /** The nodes for which a change waits that should have ended by now. */
     public List<NodeId> overdue() {
-        return transition != null && state.nowMs - sinceMs > VoterOrders.TIMEOUT_MS ? awaited() : List.of();
+        return isOverdue() ? awaited() : List.of();
+    }
+
+    private boolean isOverdue() {
+        return sinceMs >= 0 && state.nowMs - sinceMs > VoterOrders.TIMEOUT_MS;
     }
 }

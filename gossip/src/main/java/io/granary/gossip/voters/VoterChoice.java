@@ -14,6 +14,7 @@ import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,8 +72,8 @@ final class VoterChoice {
             case PROMISED -> answered(sender, Kind.PREPARE, message);
             case ACCEPTED -> answered(sender, Kind.ACCEPT, message);
             case OUTBID -> yieldTo(message.ballot());
-            case LEARN, TAUGHT, READY -> {
-                // these belong to a version with two lists
+            case LEARN, TAUGHT, READY, STRANGER -> {
+                // no part of a choice
             }
         }
     }
@@ -158,7 +159,8 @@ final class VoterChoice {
                 case CHECK -> prepare(own.voters());
                 case PREPARE -> propose(highest == null ? own : new Proposal(own.ballot(), highest.voters()));
                 default -> {
-                    return own.voters();
+                    // the new voters may have failed since the check, and the cluster would stop without them
+                    return canWorkWith(own.voters()) ? own.voters() : null;
                 }
             }
         }
@@ -195,8 +197,14 @@ final class VoterChoice {
         return open.kind == Kind.CHECK ? awaited().isEmpty() : open.answers.speakFor(state.voters.list().voters());
     }
 
-    /** The nodes that have not answered the open question. */
-    List<Node> awaited() {
+    /** The nodes that have not answered, and the absent voters of an accepted list. */
+    List<NodeId> missing() {
+        Stream<NodeId> absent = accepted == null ? Stream.empty()
+                : accepted.voters().stream().filter(id -> !(state.node(id) instanceof Node node && isConnected(node)));
+        return Stream.concat(awaited().stream().map(node -> node.id), absent).distinct().toList();
+    }
+
+    private List<Node> awaited() {
         if (round == null) {
             return List.of();
         }

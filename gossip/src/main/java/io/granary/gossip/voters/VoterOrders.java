@@ -32,20 +32,28 @@ final class VoterOrders {
         this.state = state;
     }
 
-    /** Returns the voters that this node has to work towards; null if it has answered the request. */
-    @Nullable List<NodeId> admit(long number, OperatorRequest.SetVoters request) {
+    /**
+     * Returns the voters that this node has to work towards; null if it has answered the request.
+     *
+     * @param stuck whether an earlier change is overdue
+     */
+    @Nullable List<NodeId> admit(long number, OperatorRequest.SetVoters request, boolean stuck) {
         String refusal = invalid(request);
         if (refusal != null) {
             refuse(number, refusal);
             return null;
         }
         List<NodeId> voters = request.ids().stream().map(NodeId::new).sorted().toList();
-        if (isComplete(voters) || state.out.failure() != null) {
+        if (stuck && !request.force() && isComplete(voters)) {
+            refuse(number, ANOTHER);
+            return null;
+        }
+        if (isComplete(voters) && !stuck || state.out.failure() != null) {
             // after a failed save, the reply is its error
             confirm(number);
             return null;
         }
-        refusal = request.force() ? refusalToForce(voters) : refusalToChange(voters);
+        refusal = request.force() ? refusalToForce(voters, stuck) : refusalToChange(voters);
         if (refusal != null) {
             refuse(number, refusal);
             return null;
@@ -81,8 +89,8 @@ final class VoterOrders {
                 : "No majority of the voters answers" + TRY_AGAIN;
     }
 
-    private @Nullable String refusalToForce(List<NodeId> voters) {
-        boolean needless = !state.voters.list().isChanging() && state.voters.isMajority(this::answers);
+    private @Nullable String refusalToForce(List<NodeId> voters, boolean stuck) {
+        boolean needless = !stuck && state.voters.isMajority(this::answers);
         return needless ? "A majority of the voters answers, use CLUSTER VOTERS SET" : unfit(voters);
     }
 
@@ -98,8 +106,7 @@ final class VoterOrders {
     }
 
     private boolean answers(Node node) {
-        return node == state.myself
-                || node.openLink() != null && (!node.isFailing() || state.nowMs - node.dataReceivedMs < state.settings.nodeTimeoutMs());
+        return Answers.runs(state, node);
     }
 
     /** The list that this node should propose; null if there is none. */

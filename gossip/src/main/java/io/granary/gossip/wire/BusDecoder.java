@@ -9,6 +9,8 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.VoterList;
+import io.granary.gossip.VoterMessage;
 import io.granary.slots.SlotSet;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -272,6 +274,10 @@ public final class BusDecoder {
             case BusLayout.KNOWN_VOTERS, BusLayout.VOTER_MESSAGE -> {
                 return ofVoters(type, measuredText(in, from, to, "voters"));
             }
+            case BusLayout.SHARD_OF -> {
+                atLeast(2 * NodeId.LENGTH, from, to);
+                return new PingExtension.ShardOf(id(in, from), id(in, from + NodeId.LENGTH).hex());
+            }
             case BusLayout.SHARD_MEMBER -> {
                 atLeast(NodeId.LENGTH, from, to);
                 return new PingExtension.ShardMember(id(in, from));
@@ -309,9 +315,22 @@ public final class BusDecoder {
 
     private static PingExtension ofVoters(int type, String text) throws Malformed {
         try {
-            return type == BusLayout.KNOWN_VOTERS ? new PingExtension.KnownVoters(VotersText.list(text)) : VotersText.message(text);
+            if (type == BusLayout.KNOWN_VOTERS) {
+                VoterList list = VotersText.list(text);
+                canGrow(list.version());
+                return new PingExtension.KnownVoters(list);
+            }
+            VoterMessage message = VotersText.message(text);
+            canGrow(message.ballot().counter());
+            return message;
         } catch (IllegalArgumentException _) {
             throw new Malformed("not a text about voters");
+        }
+    }
+
+    private static void canGrow(long counter) throws Malformed {
+        if (counter > Long.MAX_VALUE / 2) {
+            throw new Malformed("counter " + counter);
         }
     }
 

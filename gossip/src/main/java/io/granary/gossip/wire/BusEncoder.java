@@ -82,6 +82,7 @@ public final class BusEncoder {
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
             case PingExtension.VotingShards _ -> Long.BYTES;
+            case PingExtension.ShardOf _ -> 2 * NodeId.LENGTH;
             case PingExtension.KnownVoters known -> Integer.BYTES + VotersText.of(known.list()).length();
             case VoterMessage message -> Integer.BYTES + VotersText.of(message).length();
             case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
@@ -173,6 +174,7 @@ public final class BusEncoder {
                 }
                 case PingExtension.ShardId shard -> putText(out, shard.id());
                 case PingExtension.VotingShards(long digest) -> out.putLong(digest);
+                case PingExtension.ShardOf told -> putText(out, told.node().hex() + told.shard());
                 case PingExtension.KnownVoters known -> putMeasured(out, VotersText.of(known.list()));
                 case VoterMessage message -> putMeasured(out, VotersText.of(message));
                 case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
@@ -225,6 +227,7 @@ public final class BusEncoder {
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
             case PingExtension.VotingShards _ -> BusLayout.VOTING_SHARDS;
+            case PingExtension.ShardOf _ -> BusLayout.SHARD_OF;
             case PingExtension.KnownVoters _ -> BusLayout.KNOWN_VOTERS;
             case VoterMessage _ -> BusLayout.VOTER_MESSAGE;
             case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;

@@ -139,6 +139,8 @@ final class BusLayout {
     /** Each of these contains the length of a {@link VotersText}, and the text. */
     static final int KNOWN_VOTERS = 0x4783;
     static final int VOTER_MESSAGE = 0x4784;
+    /** The extension contains a node ID and a shard ID. */
+    static final int SHARD_OF = 0x4788;
 
     /** The extension contains a shard ID, an epoch in 8 bytes, and slots as in the header. */
     static final int RETURNED_CLAIM = 0x4782;

@@ -95,11 +95,11 @@ public final class ClusterProblems implements ProblemSource {
                         .fact("id", id.hex()));
             }
         }
-        List<String> awaited = addresses(known(view, hindrances.delayingVoters().stream()));
+        List<String> awaited = hindrances.delayingVoters().stream()
+                .map(id -> view.node(id) instanceof NodeView node ? node.address() : id.hex()).toList();
         if (!awaited.isEmpty()) {
             report.add(Problem.of(ProblemCode.VOTERS_CHANGING, Effect.AT_RISK,
-                    "needs a majority of two lists of voters, because their change waits for " + String.join(" and ", awaited))
-                    .with(awaited));
+                    "cannot complete a change of the voters without " + String.join(" and ", awaited)).with(awaited));
         }
     }
 
