@@ -16,6 +16,8 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.VoterList;
+import io.granary.gossip.VoterMessage;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
@@ -23,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,7 @@ final class MachineFuzzTest {
     private final Subject subject = Subject.fresh();
     private final List<NodeId> ids = new ArrayList<>();
     private final List<Peer> peers = new ArrayList<>();
+    private int step;
 
     @Test
     void nothingThatPeersSayBringsTheMachineOutOfOrder() {
@@ -48,7 +52,7 @@ final class MachineFuzzTest {
         }
         ids.add(NodeId.random(random));
         try {
-            for (int step = 0; step < STEPS; step++) {
+            for (step = 0; step < STEPS; step++) {
                 step(peers.get(random.nextInt(peers.size())));
                 inOrder();
             }
@@ -93,6 +97,13 @@ final class MachineFuzzTest {
         if (random.nextInt(3) == 0) {
             extensions.add(new PingExtension.ShardId(id().hex()));
         }
+        if (step > STEPS / 2 && random.nextInt(3) == 0) {
+            long version = subject.view.voters().list().version() + (random.nextInt(8) == 0 ? 1 : 0);
+            extensions.add(new PingExtension.KnownVoters(new VoterList(version, voters(), random.nextBoolean() ? null : voters(), false)));
+            VoterMessage.Ballot ballot = new VoterMessage.Ballot(random.nextInt(4), id());
+            extensions.add(new VoterMessage(VoterMessage.Kind.values()[random.nextInt(VoterMessage.Kind.values().length)], ballot,
+                    random.nextBoolean() ? null : new VoterMessage.Proposal(ballot, voters())));
+        }
         peer.heartbeat(link, MessageType.values()[random.nextInt(3)], gossip, extensions);
     }
 
@@ -124,5 +135,9 @@ final class MachineFuzzTest {
 
     private SlotSet slots() {
         return SlotSet.of(random.ints(random.nextInt(5), 0, 40).toArray());
+    }
+
+    private List<NodeId> voters() {
+        return Stream.generate(this::id).limit(random.nextInt(4)).distinct().sorted().toList();
     }
 }

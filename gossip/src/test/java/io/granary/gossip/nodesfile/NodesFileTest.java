@@ -1,5 +1,6 @@
 package io.granary.gossip.nodesfile;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -9,6 +10,8 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
 import io.granary.gossip.StoredVoters;
+import io.granary.gossip.VoterList;
+import io.granary.gossip.VoterMessage;
 import io.granary.slots.SlotSet;
 import io.granary.slots.kit.FreePorts;
 import io.granary.slots.kit.RedisServer;
@@ -231,6 +234,21 @@ final class NodesFileTest {
     private static byte[] captured() throws IOException {
         try (var in = NodesFileTest.class.getResourceAsStream("/io/granary/gossip/nodesfile/nodes-redis-7.0.15.conf")) {
             return in.readAllBytes();
+        }
+    }
+
+    /** Release 0.4 refuses an unknown field, and takes the last value of {@code newcomer}. */
+    @Test
+    void onlyNamedVotersNeedANewField() {
+        VoterList named = VoterList.FIRST.changingTo(List.of(ONE, TWO)).completed();
+        VoterList leaving = named.changingTo(VoterList.OWNERS);
+        VoterMessage.Ballot ballot = new VoterMessage.Ballot(3, TWO);
+        for (VoterList list : List.of(VoterList.FIRST, named, leaving, leaving.completed())) {
+            StoredVoters voters = new StoredVoters(list, ballot, new VoterMessage.Proposal(ballot, VoterList.OWNERS), List.of(TWO));
+            NodesFile file = new NodesFile(
+                    FILE.nodes(), Map.of(), Map.of(), 12, 12, Map.of(), List.of(), SlotSet.EMPTY, List.of(), Map.of(), true, voters);
+            assertEquals(new NodesFile.Loaded(file, null), NodesFile.load(bytes(file.text()), null));
+            assertThat(file.text()).containsPattern("lastVoteEpoch 12 " + (list.isNamed() ? "voters" : "newcomer") + " \\S+ newcomer yes ");
         }
     }
 }

@@ -11,11 +11,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A node declares another node as FAIL only if most primaries with slots have lost contact with that node. The voters are those in the
+ * A node declares another node as FAIL only if most voters have lost contact with that node. The voters are those in the
  * view of the declaring node, and only recent reports count. A primary that has lost its data reports itself.
  */
 final class FailNeedsAMajority implements Invariant {
@@ -76,12 +75,12 @@ final class FailNeedsAMajority implements Invariant {
         Set<NodeId> between = new HashSet<>(before);
         between.addAll(after);
         if (Stream.of(before, between, after).noneMatch(voters -> haveLost(voters, node, fail, nowMs))) {
-            Invariant.violated("%s calls %s failed, but most of the primaries have not lost it", node, fail.node());
+            Invariant.violated("%s calls %s failed, but most of the voters have not lost it", node, fail.node());
         }
     }
 
     private static Set<NodeId> voters(ClusterView view) {
-        return view.ranges().stream().map(range -> range.owner().id()).collect(Collectors.toSet());
+        return Set.copyOf(view.voters().electorates().getLast().members());
     }
 
     /** Whether most of these voters have lost contact with the node. */

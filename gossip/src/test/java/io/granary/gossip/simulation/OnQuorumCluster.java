@@ -3,10 +3,12 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ReplicaSettings;
+import io.granary.gossip.VoterList;
 import io.granary.slots.Slot;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A simulated cluster with a write quorum and the exclusion. Only its first shard has a replica and clients. */
 abstract class OnQuorumCluster {
@@ -19,13 +21,19 @@ abstract class OnQuorumCluster {
     SlotMoves moves;
 
     void start(int shards) {
+        start(shards, 1);
+    }
+
+    /** More than one replica is only for a single shard. */
+    void start(int shards, int replicas) {
         simulation.network().carryUnencoded();
-        startNodes(shards + 1);
+        startNodes(shards + replicas);
         simulation.formShards(shards);
         primary = node(1);
         replica = node(shards + 1);
         moves = new SlotMoves(simulation, new SlotWrites());
-        promise = new NoAcknowledgedWriteLost(List.of(primary, replica), 1);
+        promise =
+                new NoAcknowledgedWriteLost(Stream.concat(Stream.of(primary), nodes(shards + 1, shards + replicas).stream()).toList(), 1);
         promise.always();
         simulation.add(promise);
         new Clients(simulation, promise).start();
@@ -40,6 +48,28 @@ abstract class OnQuorumCluster {
             node.replication().durable(true);
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS * 3 / 4));
         }
+    }
+
+    SimulatedNode joinWitness() {
+        SimulatedNode joined = join();
+        joined.reconfigure(joined.settings().asWitness());
+        await(() -> simulation.nodes().stream().allMatch(node -> node.view().voters().witnesses().contains(joined.id())));
+        return joined;
+    }
+
+    SimulatedNode join() {
+        startNodes(1);
+        simulation.meet(primary, simulation.nodes().getLast());
+        simulation.awaitAgreement(20_000);
+        return simulation.nodes().getLast();
+    }
+
+    static VoterList list(SimulatedNode node) {
+        return node.view().voters().list();
+    }
+
+    void assertNever(BooleanSupplier condition) {
+        assertThat(simulation.runUntil(condition, 3 * NODE_TIMEOUT_MS)).as("reached").isFalse();
     }
 
     /** Starts a primary without slots, which the first primary cannot reach. */

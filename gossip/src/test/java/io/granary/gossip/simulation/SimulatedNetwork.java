@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ final class SimulatedNetwork {
     private final Set<Wire> cut = new HashSet<>();
     private final Set<Wire> rejected = new HashSet<>();
     private Faults faults = Faults.NONE;
+    private Predicate<BusMessage> lost = _ -> false;
     private boolean encoding = true;
     private long messages;
     private long bytes;
@@ -91,6 +93,11 @@ final class SimulatedNetwork {
 
     void faults(Faults newFaults) {
         faults = newFaults;
+    }
+
+    /** From now on, these messages do not arrive. */
+    void lose(Predicate<BusMessage> which) {
+        lost = which;
     }
 
     long messages() {
@@ -184,7 +191,7 @@ final class SimulatedNetwork {
         byte[] frame = encoding ? BusEncoder.encode(message) : null;
         messages++;
         bytes += encoding ? frame.length : BusEncoder.lengthOf(message);
-        if (isCut(from, near.other.node) || random.nextInt(1000) < faults.lost()) {
+        if (isCut(from, near.other.node) || lost.test(message) || random.nextInt(1000) < faults.lost()) {
             return;
         }
         Supplier<BusMessage> content = encoding ? () -> decoded(frame) : () -> message;

@@ -1,5 +1,7 @@
 package io.granary.gossip.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
@@ -8,6 +10,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.VoterList;
 import io.granary.slots.Slot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -67,6 +70,7 @@ final class Simulation {
         invariants.add(new OneVotePerEpoch(this));
         invariants.add(new FailNeedsAMajority());
         invariants.add(new AnswersAreStored());
+        invariants.add(new OneListPerVersion());
     }
 
     /** Adds an invariant that must hold from now on. */
@@ -177,6 +181,13 @@ final class Simulation {
         awaitAgreement(60_000);
         // new voters delay their votes
         run(1000);
+    }
+
+    /** Changes the voters of a healthy cluster; to the owners if the list is empty. Returns when all nodes agree. */
+    void nameVoters(List<SimulatedNode> voters) {
+        Output.Answer answer = ask(nodes.getFirst(), Voting.request(voters, false));
+        assertThat(answer.error()).as("seed %d", seed).isNull();
+        awaitAgreement(60_000);
     }
 
     Output.Answer meet(SimulatedNode one, SimulatedNode other) {
@@ -301,7 +312,8 @@ final class Simulation {
                 return node + " and n1 differ: " + difference;
             }
         }
-        return sharedEpoch();
+        List<VoterList> lists = nodes.stream().map(node -> node.view().voters().list()).distinct().toList();
+        return lists.size() > 1 || lists.getFirst().isChanging() ? "the voters change: " + lists : sharedEpoch();
     }
 
     private static String difference(NodeView seen, NodeView asFirstSees) {

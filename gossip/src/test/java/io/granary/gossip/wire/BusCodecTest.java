@@ -14,11 +14,14 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.VoterList;
+import io.granary.gossip.VoterMessage;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -71,6 +74,11 @@ final class BusCodecTest {
                         new PingExtension.EventInterest("c\0\1\0p\u00ff"),
                         new PingExtension.SharedVersion("c0ffee"),
                         new PingExtension.VotingShards(-7),
+                        new PingExtension.ShardOf(ONE, TWO.hex()),
+                        new PingExtension.KnownVoters(VoterList.FIRST.changingTo(List.of(ONE, TWO))),
+                        new PingExtension.KnownVoters(new VoterList(9, List.of(ONE), List.of(TWO), true)),
+                        new VoterMessage(VoterMessage.Kind.PROMISED, new VoterMessage.Ballot(2, ONE),
+                                new VoterMessage.Proposal(new VoterMessage.Ballot(1, TWO), VoterList.OWNERS)),
                         new PingExtension.ReturnedClaim("ab".repeat(20), 9, SlotSet.of(16_383)),
                         new PingExtension.KnownClaims(List.of(1L, Long.MIN_VALUE)),
                         new PingExtension.Granted(new SlotGrant(ONE, THREE.hex(), TWO, 11, SlotSet.of(0, 16383))))),
@@ -259,5 +267,12 @@ final class BusCodecTest {
         try (var in = BusCodecTest.class.getResourceAsStream("/io/granary/gossip/" + name)) {
             return in.readAllBytes();
         }
+    }
+
+    @Test
+    void aListWithTooManyVotersIsRefused() {
+        PingExtension list = new PingExtension.KnownVoters(VoterList.FIRST.changingTo(Collections.nCopies(VoterList.MOST + 1, ONE)));
+        byte[] frame = BusEncoder.encode(new BusMessage.Heartbeat(MessageType.PONG, header(), List.of(), List.of(list)));
+        assertEquals(new BusDecoder.Refused("pong: not a text about voters"), BusDecoder.decode(ByteBuffer.wrap(frame)));
     }
 }
