@@ -125,9 +125,11 @@ public final class UnresolvedElections {
     /** An old voter has told this new one its contests. This node may have settled them only because it did not know the whole shard. */
     public void learn(BusMessage.Heartbeat lesson) {
         for (PingExtension extension : lesson.extensions()) {
-            if (extension instanceof PingExtension.ShardOf(NodeId id, String shard) && state.node(id) instanceof Node node
-                    && node != state.myself && node.dataReceivedMs == 0) {
-                node.shard(shard);
+            if (extension instanceof PingExtension.ShardOf(NodeId id, String shard)) {
+                Node node = state.node(id);
+                if (node != null && node != state.myself && node.dataReceivedMs == 0) {
+                    node.shard(shard);
+                }
             }
         }
         for (GossipEntry entry : lesson.gossip()) {

@@ -124,7 +124,8 @@ public final class VoterChange {
     }
 
     private static boolean isForStranger(BusMessage.Heartbeat heartbeat) {
-        return heartbeat.extension(VoterMessage.class) instanceof VoterMessage message && message.kind() == Kind.STRANGER;
+        VoterMessage message = heartbeat.extension(VoterMessage.class);
+        return message != null && message.kind() == Kind.STRANGER;
     }
 
     /** To be called for each heartbeat of a member, when this node has taken over all else in it. */

@@ -91,8 +91,8 @@ final class VoterChoice {
         return (next.seats() == 0 || next.isMajority(this::isConnected)) && (remembers() || !voters.contains(state.myself.id));
     }
 
-    private boolean isConnected(Node node) {
-        return node == state.myself || node.openLink() != null && !node.isFailing();
+    private boolean isConnected(@Nullable Node node) {
+        return node == state.myself || node != null && node.openLink() != null && !node.isFailing();
     }
 
     private boolean remembers() {
@@ -200,7 +200,7 @@ final class VoterChoice {
     /** The nodes that have not answered, and the absent voters of an accepted list. */
     List<NodeId> missing() {
         Stream<NodeId> absent = accepted == null ? Stream.empty()
-                : accepted.voters().stream().filter(id -> !(state.node(id) instanceof Node node && isConnected(node)));
+                : accepted.voters().stream().filter(id -> !isConnected(state.node(id)));
         return Stream.concat(awaited().stream().map(node -> node.id), absent).distinct().toList();
     }
 

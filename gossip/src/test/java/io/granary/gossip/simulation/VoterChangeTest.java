@@ -27,8 +27,8 @@ final class VoterChangeTest extends OnQuorumCluster {
     }
 
     private static boolean is(BusMessage message, Kind kind) {
-        return message instanceof BusMessage.Heartbeat heartbeat && heartbeat.extension(VoterMessage.class) instanceof VoterMessage step
-                && step.kind() == kind;
+        VoterMessage step = message instanceof BusMessage.Heartbeat heartbeat ? heartbeat.extension(VoterMessage.class) : null;
+        return step != null && step.kind() == kind;
     }
 
     private void loseNothing() {

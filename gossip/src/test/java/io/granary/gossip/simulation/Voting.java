@@ -9,10 +9,10 @@ import java.util.random.RandomGenerator;
 
 /** Which nodes vote in a play. The seeds take turns, unless {@code -Dgranary.voters} names one kind. */
 enum Voting {
-    OWNERS,
+    NAMED,
     /** Operators at any nodes ask for random lists all the time, also for the owners. */
     CHANGING,
-    NAMED;
+    OWNERS;
 
     private static final int NAMED_MOST = 5;
     private static final long PAUSE_MS_MAX = 3000;

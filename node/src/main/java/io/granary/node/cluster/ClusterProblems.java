@@ -96,7 +96,7 @@ public final class ClusterProblems implements ProblemSource {
             }
         }
         List<String> awaited = hindrances.delayingVoters().stream()
-                .map(id -> view.node(id) instanceof NodeView node ? node.address() : id.hex()).toList();
+                .map(id -> known(view, Stream.of(id)).map(NodeView::address).findAny().orElse(id.hex())).toList();
         if (!awaited.isEmpty()) {
             report.add(Problem.of(ProblemCode.VOTERS_CHANGING, Effect.AT_RISK,
                     "cannot complete a change of the voters without " + String.join(" and ", awaited)).with(awaited));
