@@ -2,7 +2,9 @@ package io.granary.node.endurance;
 
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Swept;
+import io.granary.node.simulation.Threshold;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
@@ -131,6 +133,25 @@ class ProtocolSweepTest {
     void fullSyncThroughAFile() throws IOException {
         start(LoadingReplicaTest.throughAFile());
         repeatFullSync(sweep(p1, r1));
+    }
+
+    /** The copies of the snapshot and the log wait on disk. */
+    @Swept
+    @Tag("system")
+    void fullSyncThroughSpools() throws IOException {
+        List<Threshold> thresholds = List.of(Threshold.SPOOLING, Threshold.SPOOL_BATCH, Threshold.SPOOL_FETCH, Threshold.SPOOL_FILE);
+        Simulation.lower(thresholds);
+        start();
+        DurableNode second = cluster.newReplica("N", p1);
+        sweep(p1, r1, second)
+                .step("the snapshots are slow", () -> p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "2000"))
+                .step("R1 loses its history", () -> r1.accepts("DEBUG", "CHANGE-REPL-ID"))
+                .step("R1 connects again", () -> r1.ask("CLIENT", "KILL", "TYPE", "master").equals("1"))
+                .step("the snapshot runs", () -> !p1.ask("INFO", "persistence").contains("current_save_keys_processed:0"))
+                .step("the log grows", () -> p1.accepts("SET", "{b}large", "x".repeat(100_000)))
+                .step("the spools have several files", () -> thresholds.stream().allMatch(Simulation::hasCrossed))
+                .step("R1 has the data", () -> r1.isInSync() && hasRewritten(r1))
+                .play();
     }
 
     /** Without files, only one node of the shard may fail. */

@@ -27,6 +27,7 @@ public enum Threshold {
     PIPE_FULL("node/network/BytePipe.write", "BYTES_MAX", 256),
     SNAPSHOT_WINDOW("node/replication/replicas/StreamedSync.awaitRoom", "WINDOW_BYTES", 256),
     SNAPSHOT_FILE_PART("node/replication/replicas/SnapshotFile.read", "PART_BYTES", 512, Use.MINIMUM),
+    SNAPSHOT_FILE_SYNC("node/replication/replicas/FiledSync.chunk", "SYNC_BYTES", 512),
     RECEIVED_FILE_SYNC("node/snapshot/ReceivedFile.fill", "SYNC_BYTES", 512),
     EARLY_STREAM_SLICE("node/replication/PrimaryLink.beginStream", "EARLY_SLICE_BYTES", 16, Use.MINIMUM),
     LOG_ROUND("node/replication/replicas/LogSender.send", "ROUND_BYTES", 64),
@@ -37,6 +38,11 @@ public enum Threshold {
     SILENT_REPLICA("node/replication/replicas/WriteQuorumGate.shortfall", "SILENT_SECONDS"),
     STUCK_QUORUM("node/replication/replicas/WriteQuorumGate.shortfall", "STUCK_NANOS"),
     REPEATED_QUESTION("node/replication/replicas/QuorumQuestions.waiting", "PATIENCE_NANOS"),
+
+    SPOOLING("node/spool/Spool.isTooLarge", "movableBytesMax", 1),
+    SPOOL_BATCH("node/spool/Spool.stage", "batchBytes", 16_384),
+    SPOOL_FETCH("node/spool/Spool.fetch", "smallBytes", 1),
+    SPOOL_FILE("node/spool/Spool.lastFile", "FILE_BYTES", 1),
 
     SNAPSHOT_STEP("node/snapshot/RdbStream.step", "STEP_BYTES", 1, Use.SIZE),
     SNAPSHOT_CHUNK("node/snapshot/SinkChannel.write", "CHUNK_BYTES", 512, Use.MINIMUM),
