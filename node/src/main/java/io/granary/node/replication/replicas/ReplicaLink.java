@@ -252,9 +252,10 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return waitingBytes() - diskBytes;
     }
 
-    /** The bytes that count for {@code client-output-buffer-limit}. */
+    /** The bytes that count for {@code client-output-buffer-limit}. While the disk takes the rest, the backlog does not. */
     long limitedBytes() {
-        return replicas.settings().limitsOnlyMemory() ? memoryBytes() : waitingBytes();
+        ReplicaSettings settings = replicas.settings();
+        return settings.limitsOnlyMemory() && sender.diskBytes() > 0 ? memoryBytes() - settings.backlogBytes() : waitingBytes();
     }
 
     /** Moves waiting bytes to disk if they take too much memory. Any thread may call this. */

@@ -19,9 +19,11 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
         return reader.lost() ? 0 : Math.max(0, reader.behind() - settings.backlogBytes());
     }
 
+    /** The bytes go to disk well before the soft limit. If the backlog has raised that limit, they go soon after they have left it. */
     @Override
     public long movableBytesMax() {
-        return settings.limitsOnlyMemory() ? Math.max(0, settings.output().soft() - settings.backlogBytes()) : Long.MAX_VALUE;
+        long soft = settings.output().soft();
+        return settings.limitsOnlyMemory() ? Math.max(soft / 16, soft / 4 * 3 - settings.backlogBytes()) : Long.MAX_VALUE;
     }
 
     @Override
