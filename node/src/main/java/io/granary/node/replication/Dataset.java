@@ -452,7 +452,9 @@ public final class Dataset {
 
     /** As {@link #changeId}, for the thread that applies the stream. Its lock of one slot keeps out all other changes of the history. */
     void leaveHistory() {
-        history.renameAlone(ids.get());
+        // The config epoch may be later than the data of a replica. With it, they would outrank the writes that the replica misses.
+        long epoch = condition.replica() ? ids.epochOf(history.ids().id(), history.offset()) : ids.configEpoch();
+        history.renameAlone(ids.from(0, epoch));
     }
 
     /** Gives the history a new ID, so that no replica can continue with it. */

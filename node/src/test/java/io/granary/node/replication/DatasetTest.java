@@ -193,6 +193,17 @@ class DatasetTest {
         assertThat(epoch()).isEqualTo(7);
     }
 
+    @Test
+    void aReplicaThatLeavesItsHistoryKeepsTheEpochOfItsData() {
+        myself = HistoryIdsTest.primary("a", 7);
+        condition.replica(true);
+        String id = ids.from(500, 3);
+        dataset.restore(new ReplicationPoint(id, 1000, 0), true);
+        dataset.changeId();
+        assertThat(history.ids().knows(id)).isFalse();
+        assertThat(epoch()).isEqualTo(3);
+    }
+
     private long epoch() {
         return dataset.epochOf(history.ids().id(), history.offset());
     }
