@@ -31,6 +31,7 @@ final class CalmClusterTest {
         simulation = new Simulation(seed);
         simulation.start(6, NODE_TIMEOUT_MS);
         simulation.formShards(3);
+        Voting.begin(simulation, List.of(simulation.node(1), simulation.node(4), simulation.node(5)));
         within(30_000, () -> simulation.nodes().stream().allMatch(SimulatedNode::isCalm));
     }
 

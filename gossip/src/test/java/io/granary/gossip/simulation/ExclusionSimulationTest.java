@@ -44,8 +44,9 @@ final class ExclusionSimulationTest {
         simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         boolean large = simulation.random().nextInt(3) == 0;
-        int shards = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : large ? 5 : 3;
+        int shards = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : Voting.shards(simulation, large ? 5 : 3);
         start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
+        Voting.begin(simulation);
         FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
         chaos.neverForce();
         chaos.badWires();
@@ -68,6 +69,7 @@ final class ExclusionSimulationTest {
     @Tag("either")
     void allShardsGoOnWithinTheNodeTimeoutAndASecondWhenAMachineIsLost(long seed) {
         start(seed, 1 + (int) (seed % 2));
+        Voting.begin(simulation, List.of(member(0, 0), member(0, 1), member(1, 0)));
         cutOff(List.of(member(0, 0), member(1, 1)));
         simulation.run(NODE_TIMEOUT_MS / 2);
 

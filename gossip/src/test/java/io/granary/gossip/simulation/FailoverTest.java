@@ -45,6 +45,7 @@ final class FailoverTest {
         simulation = new Simulation(seed);
         simulation.start(nodes, NODE_TIMEOUT_MS);
         simulation.formShards(shards);
+        Voting.begin(simulation, simulation.nodes().subList(0, Math.min(nodes, 5)));
         simulation.onLog((node, text) -> {
             if (text.startsWith("Starting a failover election")) {
                 asked.add(node.toString());
@@ -175,6 +176,7 @@ final class FailoverTest {
     @MethodSource("seeds")
     void anAgreedFailoverDoesNotWaitForThePauseOfEarlierElections(long seed) {
         start(seed, 6);
+        Voting.begin(simulation, simulation.nodes().subList(0, 3));
         write(node(1), 100);
         simulation.run(50);
         node(1).pause();
@@ -262,6 +264,7 @@ final class FailoverTest {
         simulation = new Simulation(seed);
         simulation.start(10, NODE_TIMEOUT_MS);
         simulation.formShards(5);
+        Voting.begin(simulation, simulation.nodes().subList(4, 7));
         node(1).kill(false);
         simulation.run(simulation.random().nextLong(30));
         node(2).kill(false);

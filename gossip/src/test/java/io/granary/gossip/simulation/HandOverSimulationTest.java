@@ -48,6 +48,7 @@ final class HandOverSimulationTest {
             node.reconfigure(node.settings().withReplicas(new ReplicaSettings(10, false, 1, migrates, 10_000)));
         }
         simulation.formShards(primaries);
+        Voting.begin(simulation);
         List<Integer> slots = new ArrayList<>();
         for (int i = 0; i < sources; i++) {
             slots.add(Slot.COUNT * i / primaries);

@@ -37,6 +37,7 @@ final class JoinSimulationTest {
         simulation.start(FOUNDERS, nodeTimeoutMs);
         simulation.formInEpochs();
         simulation.awaitAgreement(60_000);
+        Voting.begin(simulation);
         simulation.start(1 + simulation.random().nextInt(4), nodeTimeoutMs);
         simulation.nodes().stream().skip(FOUNDERS).forEach(node -> ask(simulation, node));
         Chaos chaos = new Chaos(simulation, nodeTimeoutMs, false);

@@ -57,7 +57,7 @@ final class LeaseSimulationTest {
 
     private static Simulation mistreat(long seed, boolean moving) {
         Simulation simulation = new Simulation(seed);
-        int primaries = 3 + 2 * simulation.random().nextInt(2);
+        int primaries = Voting.shards(simulation, 3 + 2 * simulation.random().nextInt(2));
         int replicas = 1 + simulation.random().nextInt(2);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         simulation.start(primaries * (1 + replicas), nodeTimeoutMs);
@@ -65,6 +65,7 @@ final class LeaseSimulationTest {
             node.clockRate(0.99 + simulation.random().nextDouble(0.02));
         }
         simulation.formShards(primaries);
+        Voting.begin(simulation);
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), primaries);
         simulation.add(promise);
         Clients clients = new Clients(simulation, promise);

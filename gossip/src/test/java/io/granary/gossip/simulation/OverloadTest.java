@@ -28,6 +28,7 @@ final class OverloadTest {
         Simulation simulation = new Simulation(seed);
         simulation.start(1 + PEERS, NODE_TIMEOUT_MS);
         simulation.formShards(3);
+        Voting.begin(simulation, simulation.nodes().subList(2, 5));
         SimulatedNode slow = simulation.node(1 + simulation.random().nextInt(1 + PEERS));
         slow.kill(false);
         simulation.run(2 * NODE_TIMEOUT_MS);

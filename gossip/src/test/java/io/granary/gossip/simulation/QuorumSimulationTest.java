@@ -38,6 +38,7 @@ final class QuorumSimulationTest {
         int replicas = 1 + simulation.random().nextInt(3);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         start(simulation, replicas, nodeTimeoutMs);
+        Voting.begin(simulation);
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         promise.always();
         simulation.add(promise);
@@ -68,6 +69,7 @@ final class QuorumSimulationTest {
     void oneProcessMayEndWhileAReplicaTakesOver(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
+        Voting.begin(simulation);
         simulation.nodes().forEach(node -> node.replication().durable(false));
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         promise.always();
@@ -102,6 +104,7 @@ final class QuorumSimulationTest {
     void noShardStaysDownWhateverItHasLost(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
+        Voting.begin(simulation);
         simulation.nodes().forEach(node -> node.replication().durable(false));
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
         Clients clients = new Clients(simulation, promise);

@@ -42,6 +42,7 @@ final class SeededSimulationTest {
         simulation.start(size, nodeTimeoutMs);
         simulation.form();
         simulation.awaitAgreement(60_000);
+        Voting.begin(simulation);
         boolean carefulOperators = simulation.random().nextBoolean();
         Chaos chaos = new Chaos(simulation, nodeTimeoutMs, carefulOperators);
         chaos.badWires();

@@ -137,5 +137,6 @@ final class ZoneSimulationTest {
             node.replication().waitsForReplicas(simulation.seed() % 2 == 0 ? quorum.excludingAfter(nodeTimeoutMs * 3 / 4) : quorum);
         }
         simulation.formShards(PRIMARIES);
+        Voting.begin(simulation);
     }
 }
