@@ -56,6 +56,7 @@ public final class MemoryBudget {
     private volatile long systemLimitBytes;
     private volatile long limitBytes;
     private volatile MemoryPressure pressure = MemoryPressure.NONE;
+    private volatile long knownFreeBytes;
     private volatile long pressureSinceNanos;
     private volatile long refusedNanos;
     private long limitReadNanos;
@@ -171,6 +172,7 @@ public final class MemoryBudget {
         long limit = limitBytes;
         long used = limit == NO_LIMIT ? 0 : usedBytes();
         long free = limit - used;
+        knownFreeBytes = free;
         MemoryPressure now = used <= calmBytes() ? MemoryPressure.NONE : free >= RESERVE_STEPS * stepBytes() ? MemoryPressure.LOW
                 : free >= stepBytes() ? MemoryPressure.SHORT : MemoryPressure.FULL;
         MemoryPressure before = pressure;
@@ -227,6 +229,11 @@ public final class MemoryBudget {
         }
         long free = freeBytes();
         return free == NO_LIMIT ? free : free - RESERVE_STEPS * stepBytes();
+    }
+
+    /** The {@linkplain #roomBytes room} at the latest check, for a caller that must be quick. */
+    public long knownRoomBytes() {
+        return knownFreeBytes - RESERVE_STEPS * stepBytes();
     }
 
     /** Whether there is room for so many further bytes, if necessary after free pages have gone back to the system. */

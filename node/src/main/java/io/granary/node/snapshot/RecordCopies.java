@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.Spool;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.LargeValueVisitor;
@@ -115,13 +116,13 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
 
     private void watch() {
         if (!closed && services.spools().budget().isLimited()) {
-            check();
+            spool.check();
+            giveWayIfNeeded();
             services.timer().after(WATCH_NANOS, this::watch);
         }
     }
 
-    private void check() {
-        spool.check();
+    private void giveWayIfNeeded() {
         MemoryBudget budget = services.spools().budget();
         if (budget.mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
             fail(NO_MEMORY + ", because " + budget.shortage());
@@ -177,7 +178,11 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
             fail(NO_MEMORY);
         }
         if (bytes > before && Thread.currentThread() != walker) {
-            check();
+            spool.check();
+            // the budget may take long to answer, and a slot is locked
+            if (services.spools().budget().pressure() == MemoryPressure.FULL) {
+                giveWayIfNeeded();
+            }
         }
     }
 
@@ -239,6 +244,10 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
         try {
             return services.allocator().directBuffer(Math.toIntExact(block.used))
                     .writeBytes(memory.asSlice(block.start, block.used).asByteBuffer());
+        } catch (RuntimeException | Error fault) {
+            // before the snapshot thread can find that no copy is left
+            fail(NO_MEMORY);
+            throw fault;
         } finally {
             free(block);
         }

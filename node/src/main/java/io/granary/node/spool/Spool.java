@@ -60,6 +60,8 @@ public final class Spool implements AutoCloseable {
     private final Spools spools;
     private final Source source;
     private final AtomicLong checkedBytes = new AtomicLong();
+    /** Whether the thread has been called, and has not come yet. So few writers need its monitor. */
+    private volatile boolean announced;
 
     @GuardedBy("this")
     private final ArrayDeque<ByteBuf> staged = new ArrayDeque<>();
@@ -88,7 +90,8 @@ public final class Spool implements AutoCloseable {
     /** Call this when the source has grown. Moves blocks to disk, and slows the writers down, if that is necessary. */
     public void check() {
         boolean hasDisk = hasDisk();
-        if (hasDisk && isTooLarge()) {
+        if (hasDisk && !announced && isTooLarge()) {
+            announced = true;
             spools.serve(this);
         }
         long bytes = stagedBytes + source.movableBytes() + source.fixedBytes();
@@ -179,6 +182,7 @@ public final class Spool implements AutoCloseable {
 
     /** Fetches some blocks, and stores some. Returns false if there was nothing to do. */
     boolean work(SpoolFolder folder) {
+        announced = false;
         try {
             if (diskBytes > 0) {
                 folder.requireRoomToStay();

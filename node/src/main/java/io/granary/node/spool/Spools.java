@@ -102,7 +102,7 @@ public final class Spools implements AutoCloseable {
     // ---- for the spools ----
 
     boolean lacksMemoryFor(long bytes) {
-        return budget.isLimited() && bytes > smallBytes() && (bytes > budget.roomBytes() / ROOM_DIVISOR || isMemoryLow());
+        return budget.isLimited() && bytes > smallBytes() && (bytes > budget.knownRoomBytes() / ROOM_DIVISOR || isMemoryLow());
     }
 
     void grown(long bytes, long addedBytes) {
@@ -137,6 +137,7 @@ public final class Spools implements AutoCloseable {
     void stored(long bytes) {
         refused = false;
         writtenBytes.addAndGet(bytes);
+        budget.recount();
     }
 
     void refused(IOException reason) {

@@ -4,6 +4,7 @@ import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
@@ -68,7 +69,8 @@ final class ReplicaUpkeep {
         if (limit.hard() != 0 && link.limitedBytes() > limit.hard()) {
             dropIfSlow(link, limit);
         }
-        if (!link.isGone() && memory.mustGiveWay(MemoryPart.LOG, waiting - settings.backlogBytes()) && link.drop()) {
+        if (memory.pressure().reaches(MemoryPressure.SHORT) && !link.isGone()
+                && memory.mustGiveWay(MemoryPart.LOG, waiting - settings.backlogBytes()) && link.drop()) {
             // a higher limit would not help, so the problem replica-slow must not learn of these bytes
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();
