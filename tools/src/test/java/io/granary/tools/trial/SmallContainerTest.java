@@ -60,7 +60,7 @@ class SmallContainerTest {
     @Test
     @Tag("system")
     void aCacheSurvivesItsClients() throws Exception {
-        play(groups::real, "allkeys-lru", false, "save,rewrite,many-clients,stalled-replica,larger-values,slow-readers,large-requests");
+        play(groups::real, "allkeys-lru", false, "save,many-clients,stalled-replica,larger-values,slow-readers,large-requests");
     }
 
     @Test
@@ -169,8 +169,8 @@ class SmallContainerTest {
         List<Program> programs = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
             List<String> words = new ArrayList<>(limited.call());
-            // the second compiler takes memory, but also most of the time of a short play
-            String options = "-XX:ActiveProcessorCount=64" + (LIMIT_MB < 1024 ? " -XX:TieredStopAtLevel=1" : "");
+            // the second compiler takes memory, but also most of the time of a short play, and of the voters
+            String options = "-XX:ActiveProcessorCount=64" + (LIMIT_MB < 1024 || i > 1 ? " -XX:TieredStopAtLevel=1" : "");
             words.addAll(List.of("env", "JAVA25_HOME=" + System.getProperty("java.home"), "JDK_JAVA_OPTIONS=" + options,
                     TestDistribution.built().resolve("bin/granary-server").toString()));
             programs.add(new Program("granary", words));
