@@ -136,7 +136,7 @@ class ProtocolSweepTest {
     }
 
     /** The copies of the snapshot and the log wait on disk. */
-    @Swept
+    @Swept(sample = "spools")
     @Tag("system")
     void fullSyncThroughSpools() throws IOException {
         List<Threshold> thresholds = List.of(Threshold.SPOOLING, Threshold.SPOOL_BATCH, Threshold.SPOOL_FETCH, Threshold.SPOOL_FILE);
