@@ -94,7 +94,7 @@ public final class SharedPorts {
 
     /** The arguments with which a node opens the ports; none if its configuration says something about them. */
     static List<String> arguments(List<Integer> ports, Path configuration) {
-        if (ports.isEmpty() || !ConfigExcerpt.of(configuration, name -> name.startsWith("standalone-")).isEmpty()) {
+        if (ports.isEmpty() || !ConfigExcerpt.of(configuration, name -> name.matches("standalone-(?!replica-).*")).isEmpty()) {
             return List.of();
         }
         List<String> words = new ArrayList<>(List.of("--standalone-port"));

@@ -80,6 +80,11 @@ final class UpCommand implements Callable<Integer> {
             description = "let new nodes answer as Sentinels: the first node on this port, the others on the following ones")
     private @Nullable Integer sentinelPort;
 
+    @Option(names = "--replica-port", paramLabel = "PORT",
+            description = "let replicas serve reads to the clients of --sentinel-port: the first new node on this port, the others on "
+                    + "the following ones")
+    private @Nullable Integer replicaPort;
+
     @Option(names = "--metrics-port", paramLabel = "PORT",
             description = "let new nodes serve /metrics, /healthz and /readyz: the first node on this port, the others on the "
                     + "following ones")
@@ -131,6 +136,7 @@ final class UpCommand implements Callable<Integer> {
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
         Map<Address, Address> sentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
+        Map<Address, Address> reads = furtherPorts(cluster, "--replica-port", replicaPort);
         Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
@@ -150,6 +156,7 @@ final class UpCommand implements Callable<Integer> {
         }
         cluster.configure(access,
                 node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)),
+                        line("standalone-replica-port", reads.get(node)),
                         isWitness(node, cluster) ? List.of("cluster-witness yes") : List.<String>of())
                 .flatMap(List::stream).toList());
         WayIn wayIn = new WayIn();
@@ -261,6 +268,7 @@ final class UpCommand implements Callable<Integer> {
         String name = words[0].toLowerCase(Locale.ROOT);
         Usage.require(spec, !OWN_DIRECTIVES.contains(name), "--directive cannot set " + name + ", which this command chooses");
         Usage.require(spec, !name.equals("sentinel-port"), "each node needs its own sentinel-port: use --sentinel-port");
+        Usage.require(spec, !name.equals("standalone-replica-port"), "each node needs its own " + name + ": use --replica-port");
         Usage.require(spec, !name.equals("cluster-witness"), "not all nodes can be witnesses: use --witness");
     }
 

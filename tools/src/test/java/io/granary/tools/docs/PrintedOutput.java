@@ -21,7 +21,7 @@ final class PrintedOutput {
      */
     private static final Pattern QUESTION = Pattern.compile(
             "curl .*|granary (check|info|status)\\b.*|granary following (?!.*--(stop|open|copy-again)).*"
-                    + "|redis-cli .*(--user |\\b(PING|GET|INFO|DBSIZE|ROLE|WAIT|DRYRUN|cluster check)\\b).*");
+                    + "|redis-cli .*(--user |\\b(PING|GET|INFO|DBSIZE|ROLE|WAIT|DRYRUN|CKQUORUM|cluster check)\\b).*");
 
     /** What redis-cli says if a server that runs in the background does not listen yet. It has sent nothing then. */
     private static final String NOT_STARTED = "Could not connect to Redis";
