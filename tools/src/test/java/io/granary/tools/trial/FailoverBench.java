@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,7 +19,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures how clusters of three primaries and three replicas survive faults: another server, Granary, and Granary with the promise. */
+/** Measures how three shards, and one shard with Sentinels, survive faults: another server, Granary, and Granary with the promise. */
 @Command(name = "failover", mixinStandardHelpOptions = true, showDefaultValues = true,
         description = "Kills primaries, cuts them off and hands them over while clients write. Prints the median and the worst round.")
 public final class FailoverBench implements Callable<Integer> {
@@ -29,86 +29,139 @@ public final class FailoverBench implements Callable<Integer> {
     private static final String[] PROMISE = {
         "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-replica-exclusion", "yes"};
 
-    private record Row(String title, String format) {}
+    private enum Trial { KILLED, CUT, PLANNED, SENTINEL_KILLED, SENTINEL_CUT }
 
-    private static final Row KILLED = new Row("killed: seconds until the shard takes writes", "%.2f");
-    private static final Row CUT_OFF = new Row("cut off: seconds until the shard takes writes", "%.2f");
-    private static final Row LOST = new Row("cut off: seconds in which it acknowledges writes that are lost", "%.2f");
-    private static final Row PLANNED = new Row("planned failover: longest wait of a writer, ms", "%.0f");
+    private enum Row {
+        KILLED("killed: seconds until the shard takes writes", "%.2f"),
+        CUT_OFF("cut off: seconds until the shard takes writes", "%.2f"),
+        LOST("cut off: seconds in which it acknowledges writes that are lost", "%.2f"),
+        PLANNED("planned failover: longest wait of a writer, ms", "%.0f"),
+        ONE_KILLED("one shard with Sentinels, killed: seconds without writes", "%.2f"),
+        ONE_KILLED_LOST("one shard with Sentinels, killed: lost writes", "%.0f"),
+        ONE_CUT_OFF("one shard with Sentinels, cut off: seconds without writes", "%.2f"),
+        ONE_CUT_OFF_LOST("one shard with Sentinels, cut off: lost writes", "%.0f");
+
+        private final String title;
+        private final String format;
+
+        Row(String title, String format) {
+            this.title = title;
+            this.format = format;
+        }
+    }
+
+    /** A column of the table. */
+    private record Column(Program program, boolean granary, List<String> directives, Map<Row, List<Double>> figures) {
+
+        Column(Program program, boolean granary, String... directives) {
+            this(program, granary, List.of(directives), new EnumMap<>(Row.class));
+        }
+
+        void note(Row row, double figure) {
+            figures.computeIfAbsent(row, _ -> new ArrayList<>()).add(figure);
+        }
+
+        String cell(Row row) {
+            List<Double> sorted = figures.getOrDefault(row, List.of()).stream().sorted().toList();
+            return String.format(Locale.ROOT, row.format + " (" + row.format + ")", sorted.get(sorted.size() / 2), sorted.getLast());
+        }
+    }
+
+    @Option(names = "--only", split = ",", paramLabel = "TRIAL", description = "the trials to run")
+    private List<Trial> trials = List.of(Trial.values());
 
     @Option(names = "--rounds", defaultValue = "3", description = "the rounds of each trial")
     private int rounds;
 
-    @Option(names = "--timeout", defaultValue = "5000", paramLabel = "MS", description = "cluster-node-timeout")
+    @Option(names = "--timeout", defaultValue = "5000", paramLabel = "MS", description = "cluster-node-timeout and down-after-milliseconds")
     private int timeoutMs;
 
     @Option(names = "--peer", defaultValue = "valkey-server", paramLabel = "COMMAND", description = "takes redis-server's arguments")
     private String peer = "";
 
-    @Option(names = "--port", defaultValue = "22500", description = "the first of six ports")
+    @Option(names = "--port", defaultValue = "22500", description = "the first of nine ports")
     private int port;
 
     private FailoverBench() {}
 
     /** {@code -Dgranary.dist} is the distribution to measure. */
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new FailoverBench()).execute(arguments));
+        System.exit(new CommandLine(new FailoverBench()).setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
     }
 
     @Override
     public Integer call() throws IOException {
         Program granary = Program.granary(Path.of(System.getProperty("granary.dist"), "bin", "granary-server"));
         Program other = new Program(Path.of(peer).getFileName().toString(), List.of(peer));
-        List<Map<Row, List<Double>>> columns = List.of(measure(other), measure(granary), measure(granary, PROMISE));
+        List<Column> columns = List.of(new Column(other, false), new Column(granary, true), new Column(granary, true, PROMISE));
+        for (Column column : columns) {
+            Path folder = Files.createTempDirectory("granary-failover");
+            try {
+                measureThreeShards(column, folder);
+                if (trials.contains(Trial.SENTINEL_KILLED)) {
+                    measureOneShard(column, folder.resolve("one-direct"), false);
+                }
+                if (trials.contains(Trial.SENTINEL_CUT)) {
+                    measureOneShard(column, folder.resolve("one-apart"), true);
+                }
+            } finally {
+                MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+            }
+        }
         System.out.println("| primary | " + other.name() + " | Granary | Granary with the promise |\n|---|---:|---:|---:|");
-        for (Row row : List.of(KILLED, CUT_OFF, LOST, PLANNED)) {
-            List<String> cells = columns.stream().map(column -> cell(row, column.getOrDefault(row, List.of()))).toList();
-            System.out.println("| " + row.title() + " | " + String.join(" | ", cells) + " |");
+        for (Row row : columns.getFirst().figures().keySet()) {
+            List<String> cells = columns.stream().map(column -> column.cell(row)).toList();
+            System.out.println("| " + row.title + " | " + String.join(" | ", cells) + " |");
         }
         return 0;
     }
 
     /** A network that can be cut hides that a port is closed. So the primaries are killed in a cluster without one. */
-    private Map<Row, List<Double>> measure(Program program, String... directives) throws IOException {
-        Map<Row, List<Double>> figures = new LinkedHashMap<>();
-        List<Program> nodes = Collections.nCopies(NODES, program);
-        Path folder = Files.createTempDirectory("granary-failover");
-        try {
+    private void measureThreeShards(Column column, Path folder) throws IOException {
+        List<Program> nodes = Collections.nCopies(NODES, column.program());
+        String[] directives = column.directives().toArray(String[]::new);
+        if (trials.contains(Trial.PLANNED) || trials.contains(Trial.KILLED)) {
             try (TrialCluster cluster = TrialCluster.start(nodes, port, folder.resolve("direct"), timeoutMs, directives)) {
-                awaitRehearsals(cluster);
-                for (int i = 0; i < rounds; i++) {
-                    note(figures, PLANNED, Trials.handover(cluster).stallMs());
+                awaitRehearsals(cluster.nodes());
+                for (int i = 0; i < rounds && trials.contains(Trial.PLANNED); i++) {
+                    column.note(Row.PLANNED, Trials.handover(cluster).stallMs());
                 }
-                for (int i = 0; i < rounds; i++) {
-                    note(figures, KILLED, Trials.kill(cluster).outageMs() / 1000);
+                for (int i = 0; i < rounds && trials.contains(Trial.KILLED); i++) {
+                    column.note(Row.KILLED, Trials.kill(cluster).outageMs() / 1000);
                 }
             }
+        }
+        if (trials.contains(Trial.CUT)) {
             try (TrialCluster cluster = TrialCluster.startApart(nodes, port, folder.resolve("apart"), timeoutMs, directives)) {
                 for (int i = 0; i < rounds; i++) {
                     Story story = Partitions.tell(cluster, Cut.BOTH_WAYS);
-                    note(figures, CUT_OFF, story.tookOverMs() / 1000);
-                    note(figures, LOST, story.loss().lost() == 0 ? 0 : story.lastSentMs() / 1000);
+                    column.note(Row.CUT_OFF, story.tookOverMs() / 1000);
+                    column.note(Row.LOST, story.loss().lost() == 0 ? 0 : story.lastSentMs() / 1000);
                 }
             }
-        } finally {
-            MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
         }
-        return figures;
     }
 
-    private static void awaitRehearsals(TrialCluster cluster) throws IOException {
-        for (TrialNode node : cluster.nodes()) {
+    private void measureOneShard(Column column, Path folder, boolean cut) throws IOException {
+        try (WatchedServer server = new WatchedServer(port, folder, timeoutMs, cut)) {
+            if (column.granary()) {
+                server.startWithVoters(column.program(), column.directives().toArray(String[]::new));
+            } else {
+                server.startWithSentinels(column.program());
+            }
+            awaitRehearsals(server.nodes());
+            for (int i = 0; i < rounds; i++) {
+                SentinelTrials.Outage outage = cut ? SentinelTrials.cutOff(server) : SentinelTrials.kill(server);
+                column.note(cut ? Row.ONE_CUT_OFF : Row.ONE_KILLED, outage.seconds());
+                column.note(cut ? Row.ONE_CUT_OFF_LOST : Row.ONE_KILLED_LOST, (double) outage.lostWrites());
+            }
+        }
+    }
+
+    private static void awaitRehearsals(List<TrialNode> nodes) throws IOException {
+        for (TrialNode node : nodes) {
             boolean ended = Deadline.inSeconds(REHEARSAL_SECONDS).await(() -> !node.ask("INFO", "server").contains("rehearsing:1"));
             TrialCluster.require(ended, node + " still rehearses");
         }
-    }
-
-    private static void note(Map<Row, List<Double>> figures, Row row, double figure) {
-        figures.computeIfAbsent(row, _ -> new ArrayList<>()).add(figure);
-    }
-
-    private static String cell(Row row, List<Double> figures) {
-        List<Double> sorted = figures.stream().sorted().toList();
-        return String.format(Locale.ROOT, row.format() + " (" + row.format() + ")", sorted.get(sorted.size() / 2), sorted.getLast());
     }
 }

@@ -44,16 +44,16 @@ public final class RealSentinels implements AutoCloseable {
     public void awaitReplicas(int replicas) throws IOException {
         Deadline deadline = Deadline.inSeconds(TIMEOUT_SECONDS);
         for (TrialNode node : nodes) {
-            boolean knowsAll = deadline.await(() -> count(node, "SENTINELS", "sentinel") == COUNT - 1
-                    && count(node, "REPLICAS", "slave", "ok") == replicas);
+            boolean knowsAll = deadline.await(() -> count(node, "SENTINELS") == COUNT - 1 && count(node, "REPLICAS", "ok") == replicas);
             TrialCluster.require(knowsAll, node + " does not find the others; " + node.lastWords());
         }
     }
 
-    /** How many entries of a list have exactly these flags, and these further values. */
-    public static long count(TrialNode sentinel, String list, String flags, String... values) throws IOException {
+    /** How many entries of a list are reachable, and have these values. */
+    private static long count(TrialNode sentinel, String list, String... values) throws IOException {
         return sentinel.call("SENTINEL", list, NAME).items().stream().map(entry -> entry.items().stream().map(Frame::text).toList())
-                .filter(words -> words.get(words.indexOf("flags") + 1).equals(flags) && words.containsAll(List.of(values))).count();
+                .filter(words -> !words.get(words.indexOf("flags") + 1).matches(".*(s_down|disconnected).*"))
+                .filter(words -> words.containsAll(List.of(values))).count();
     }
 
     @Override
