@@ -45,7 +45,7 @@ final class SentinelOptions {
             throw new IOException("--sentinel-user needs --sentinel-pass, or " + PASSWORD);
         }
         Access ofSentinel = new Access(user, own, ofServer.tls(), ofServer.timeoutMs());
-        if (own != null) {
+        if (own != null && areGiven()) {
             return Optional.of(askSentinel(old, ofSentinel));
         }
         try {
@@ -54,7 +54,7 @@ final class SentinelOptions {
             if (!refused.is("NOAUTH", "WRONGPASS")) {
                 throw SourceLogin.refused(old, refused);
             }
-            if (isOpenSentinel(old, ofSentinel)) {
+            if (acceptsAsSentinel(old, ofSentinel)) {
                 return Optional.of(askSentinel(old, ofSentinel));
             }
             throw new IOException(SourceLogin.refused(old, refused).getMessage()
@@ -62,10 +62,10 @@ final class SentinelOptions {
         }
     }
 
-    /** A Sentinel without a password does not know the user of the server. */
-    private boolean isOpenSentinel(Address old, Access withoutLogin) throws IOException {
+    /** For a Sentinel that has another password than the server, or has none and does not know the user of the server. */
+    private boolean acceptsAsSentinel(Address old, Access ofSentinel) throws IOException {
         try {
-            return isSentinel(old, withoutLogin);
+            return isSentinel(old, ofSentinel);
         } catch (ErrorReply _) {
             return false;
         }
