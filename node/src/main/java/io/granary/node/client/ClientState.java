@@ -6,7 +6,9 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestLimits;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.jspecify.annotations.Nullable;
@@ -244,6 +246,20 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     /** Whether the client has come to {@code standalone-replica-port}. It never continues at another node. */
     public final boolean atStandaloneReplica() {
         return standalone() && readOnly;
+    }
+
+    /**
+     * Why a client of {@code standalone-replica-port} or its script may not run a command; else null. It must not write even with
+     * {@code replica-read-only no}, because this node may become the owner. Messages are not in the replication log.
+     */
+    public final @Nullable CommandException refusalAtReplica(Command<?> command) {
+        if (!atStandaloneReplica()) {
+            return null;
+        }
+        if (command.is(CommandFlag.WRITE)) {
+            return Errors.READ_ONLY;
+        }
+        return command.is(CommandFlag.PUBSUB) ? Errors.err("a replica of a standalone server has no channels; use the master") : null;
     }
 
     /** The flags of commands that need all checks, although the client is plain. */

@@ -60,9 +60,6 @@ final class Admission {
     /** The error for a replica that reads or writes data. A replica gets no reply, and no other node would learn of its change. */
     private static final CommandException REPLICA = Errors.err("Replica can't interact with the keyspace");
 
-    /** Messages are not in the replication log, so a subscriber at a replica would wait for ever. */
-    private static final CommandException NO_CHANNELS = Errors.err("a replica of a standalone server has no channels; use the master");
-
     /** After this time, a write tries again to remove keys of busy slots. */
     private static final long STALL_NANOS = 5_000_000;
 
@@ -349,10 +346,7 @@ final class Admission {
 
     /** Refuses to the clients of a standalone server what would affect the whole node, and at a replica what only the owner can do. */
     private static @Nullable CommandException reserved(ClientSession session, Command<NodeCall> command) {
-        if (session.atStandaloneReplica() && (command.is(CommandFlag.WRITE) || command.is(CommandFlag.PUBSUB))) {
-            return command.is(CommandFlag.WRITE) ? Errors.READ_ONLY : NO_CHANNELS;
-        }
-        return !session.standalone() || !FOR_NODE.contains(command.fullName()) ? null
+        return !session.standalone() || !FOR_NODE.contains(command.fullName()) ? session.refusalAtReplica(command)
                 : Errors.err(command.fullName().toUpperCase(Locale.ROOT).replace('|', ' ')
                         + " would affect the whole node, so it is only allowed at the port of the cluster");
     }

@@ -221,9 +221,9 @@ final class ScriptCalls {
             throw denied;
         }
         admission.requireCommand(command, flags, readOnly, wrote, caller.standaloneServer());
-        if (command.is(CommandFlag.WRITE) && caller instanceof ClientSession session && session.atStandaloneReplica()) {
-            // also with replica-read-only no, because this node may become the owner
-            throw Errors.READ_ONLY;
+        CommandException forOwner = caller instanceof ClientSession session ? session.refusalAtReplica(command) : null;
+        if (forOwner != null) {
+            throw forOwner;
         }
     }
 

@@ -19,7 +19,7 @@ final class Announcements {
     /** The last state of each server, also while it has no owner. */
     private final Map<String, Server> servers = new HashMap<>();
     private Map<NodeId, Place> sentinels = Map.of();
-    private Map<String, List<Outlook.Replica>> replicas = Map.of();
+    private Map<String, List<Place>> replicas = Map.of();
 
     private record Server(Place place, boolean down, boolean failed) {}
 
@@ -48,7 +48,7 @@ final class Announcements {
             if (old != null && (!old.place().hasAddressesOf(place) || old.down() != server.down() || old.failed() != server.failed())) {
                 changes.add(address -> ofServer(name, old, server, now, address));
             }
-            now.replicasOf(name).forEach(replica -> ofReplica(name, place, replica.place(), changes));
+            now.replicasOf(name).forEach(replica -> ofReplica(name, place, replica, changes));
         });
         replicas = now.replicas();
         Map<NodeId, Place> present = new HashMap<>();
@@ -66,8 +66,7 @@ final class Announcements {
     }
 
     private void ofReplica(String name, Place server, Place replica, List<Change> changes) {
-        Place old = replicas.getOrDefault(name, List.of()).stream().map(Outlook.Replica::place).filter(replica::hasAddressesOf)
-                .findFirst().orElse(null);
+        Place old = replicas.getOrDefault(name, List.of()).stream().filter(replica::hasAddressesOf).findFirst().orElse(null);
         String channel = channel(old, replica, "+slave");
         if (channel != null) {
             changes.add(address -> List.of(replicaEvent(channel, address.apply(replica), name, address.apply(server))));

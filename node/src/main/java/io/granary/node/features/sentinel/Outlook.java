@@ -2,9 +2,11 @@ package io.granary.node.features.sentinel;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What this node knows as a Sentinel at one moment.
@@ -12,16 +14,14 @@ import java.util.Map;
  * @param servers by their names; empty if this node knows no owner
  * @param owners of the same servers; the place of a server may be another node
  * @param replicas of the same servers, if they serve reads
+ * @param unsynced the replicas of the owners that did not apply the log of their primary when they were last asked
  * @param sentinels the other nodes that answer as Sentinels
  */
 record Outlook(
-        ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, Map<String, List<Replica>> replicas,
-        List<Place> sentinels) {
+        ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, Map<String, List<Place>> replicas,
+        Set<NodeId> unsynced, List<Place> sentinels) {
 
-    /** @param inSync whether it applied the log of its primary when it was last asked */
-    record Replica(Place place, boolean inSync) {}
-
-    List<Replica> replicasOf(String server) {
+    List<Place> replicasOf(String server) {
         return replicas.getOrDefault(server, List.of());
     }
 
@@ -40,9 +40,10 @@ record Outlook(
         return view.voters().isMajority(voter -> !voter.equals(owner.id()) && view.reaches(voter));
     }
 
-    /** Whether a replica of an owner answers, and would ask for votes. */
+    /** Whether a replica of an owner answers, and would ask for votes. No replica is in sync with an owner that has just failed. */
     boolean hasCandidate(NodeView owner) {
-        return view.replicasOf(owner.id()).stream().anyMatch(replica -> !isSilent(replica) && !replica.is(NodeFlag.NOFAILOVER));
+        return view.replicasOf(owner.id()).stream().anyMatch(replica -> !isSilent(replica) && !replica.is(NodeFlag.NOFAILOVER)
+                && (isSilent(owner) || !unsynced.contains(replica.id())));
     }
 
     /** Sentinel's {@code s_down}. A node without a quorum cannot know whether the other nodes have replaced the owner. */

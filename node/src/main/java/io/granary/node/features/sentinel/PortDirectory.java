@@ -22,20 +22,23 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The places of the standalone servers, of their replicas and of the other Sentinels. The bus does not carry these ports, so this node asks
  * the other nodes for them in turn, about one each second. A node that is new or has come back is asked at once, and a replica that serves
- * reads each second. Until an owner has answered, it is assumed to have the ports of this node. Only the thread of the Sentinel calls this
- * class, unless a method says otherwise.
+ * reads or is not in sync each second. Until an owner has answered, it is assumed to have the ports of this node. Only the thread of the
+ * Sentinel calls this class, unless a method says otherwise.
  */
 final class PortDirectory {
 
@@ -87,6 +90,10 @@ final class PortDirectory {
         return String.valueOf(configuration.rawValue(name));
     }
 
+    private boolean hasTold(NodeView node) {
+        return node.is(NodeFlag.MYSELF) || portsOf(node) != null;
+    }
+
     /** What a node has told; empty if it does not know the name. */
     private String told(NodeView node, String name) {
         Map<String, String> ports = portsOf(node);
@@ -101,7 +108,7 @@ final class PortDirectory {
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
         Map<String, Place> servers = new LinkedHashMap<>();
         Map<String, NodeView> owners = new HashMap<>();
-        Map<String, List<Outlook.Replica>> replicas = new HashMap<>();
+        Map<String, List<Place>> replicas = new HashMap<>();
         for (int server = 0; server < names.size(); server++) {
             Place here = place(view.myself(), "standalone", server);
             NodeView owner = view.owner(StandaloneDatabases.slotOfServer(server));
@@ -112,14 +119,15 @@ final class PortDirectory {
                 replicas.put(names.get(server), replicas(view, owner, server));
             }
         }
-        return new Outlook(view, servers, owners, replicas, sentinels(view));
+        Set<NodeId> unsynced = owners.values().stream().flatMap(owner -> view.replicasOf(owner.id()).stream())
+                .filter(node -> hasTold(node) && told(node, LINK).equals("err")).map(NodeView::id).collect(Collectors.toSet());
+        return new Outlook(view, servers, owners, replicas, unsynced, sentinels(view));
     }
 
-    private List<Outlook.Replica> replicas(ClusterView view, NodeView owner, int server) {
+    private List<Place> replicas(ClusterView view, NodeView owner, int server) {
         return view.replicasOf(owner.id()).stream()
-                .filter(node -> (node.is(NodeFlag.MYSELF) || portsOf(node) != null) && told(node, "replica-announced").equals("yes"))
-                .map(node -> place(node, "standalone-replica", server)).filter(this::isUsable)
-                .map(place -> new Outlook.Replica(place, told(place.node(), LINK).equals("ok"))).toList();
+                .filter(node -> hasTold(node) && told(node, "replica-announced").equals("yes"))
+                .map(node -> place(node, "standalone-replica", server)).filter(this::isUsable).toList();
     }
 
     /** The other nodes that have said that they answer as Sentinels. */
@@ -150,11 +158,12 @@ final class PortDirectory {
     /** Starts to ask the nodes whose turn has come. */
     void refresh(Outlook now) {
         ClusterView view = now.view();
-        List<NodeId> read = now.replicas().values().stream().flatMap(List::stream).map(replica -> replica.place().node().id()).toList();
+        Set<NodeId> watched = new HashSet<>(now.unsynced());
+        now.replicas().values().forEach(places -> places.forEach(replica -> watched.add(replica.node().id())));
         peers.keySet().removeIf(id -> view.node(id) == null);
         for (NodeView node : view.nodes()) {
             if (!node.id().equals(view.myself().id()) && !node.is(NodeFlag.HANDSHAKE)) {
-                refresh(node, peers.computeIfAbsent(node.id(), _ -> new Peer()), read.contains(node.id()) ? 1 : view.nodes().size());
+                refresh(node, peers.computeIfAbsent(node.id(), _ -> new Peer()), watched.contains(node.id()) ? 1 : view.nodes().size());
             }
         }
     }

@@ -106,17 +106,17 @@ final class SentinelReplies {
             }
             default -> {
                 reply.array(now.replicasOf(name).size());
-                now.replicasOf(name).forEach(replica -> replica(replica, place, reply));
+                now.replicasOf(name).forEach(replica -> replica(replica, place, now, reply));
             }
         }
     }
 
-    private void replica(Outlook.Replica replica, Place server, ReplyWriter reply) {
-        Place place = replica.place();
+    private void replica(Place place, Place server, Outlook now, ReplyWriter reply) {
+        boolean inSync = !now.unsynced().contains(place.node().id());
         instance(
                 Announcements.replicaName(address(place)), place, Outlook.isSilent(place.node()) ? "s_down,slave" : "slave", reply,
                 "info-refresh", silentMs(place), "role-reported", "slave", "role-reported-time", silentMs(place),
-                "master-link-down-time", replica.inSync() ? 0 : silentMs(server), "master-link-status", replica.inSync() ? "ok" : "err",
+                "master-link-down-time", inSync ? 0 : silentMs(server), "master-link-status", inSync ? "ok" : "err",
                 "master-host", host(server), "master-port", server.port(secured), "slave-priority", place.node().priority(),
                 "slave-repl-offset", place.node().offset(), "replica-announced", 1);
     }

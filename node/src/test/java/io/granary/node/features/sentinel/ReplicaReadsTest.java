@@ -51,6 +51,7 @@ class ReplicaReadsTest {
                     assertThat(reader.cli("EXEC")).contains("EXECABORT");
                 }
                 assertThat(reader.cli("SUBSCRIBE", "news")).contains("has no channels");
+                assertThat(reader.cli("EVAL", "return redis.call('PUBLISH', 'news', 'x')", "0")).contains("has no channels");
                 assertThat(reader.cli("REPLICAOF", "NO", "ONE")).contains("the whole node");
 
                 cluster.node(0).stop();

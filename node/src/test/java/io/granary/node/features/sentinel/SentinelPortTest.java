@@ -173,6 +173,12 @@ class SentinelPortTest {
             assertThat(ask(port, "SENTINEL", "MASTERS")).as("the owner still serves").containsSequence("flags", "master");
             cluster.node(2).resume();
             awaitQuorum(port, "OK 3 usable");
+
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-psync", "-sync");
+            ask(cluster.node(0).port(), "CLIENT", "KILL", "TYPE", "replica");
+            awaitQuorum(port, "NOGOODSLAVE");
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "+@all");
+            awaitQuorum(port, "OK 3 usable");
             cluster.nodes().forEach(node -> set(node, "cluster-replica-no-failover", "yes"));
             awaitQuorum(port, "NOGOODSLAVE");
         }
