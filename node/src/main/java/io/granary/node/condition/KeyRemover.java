@@ -120,7 +120,7 @@ public final class KeyRemover implements AutoCloseable {
     public boolean enforceLimits() {
         boolean more = false;
         for (int number = groups.active() ? MemoryGroups.NUMBERS - 1 : MemoryGroups.ANY; number >= MemoryGroups.ANY; number--) {
-            if (freeBytes(number) < 0 && guard.mayEvict()) {
+            if ((number == MemoryGroups.ANY ? guard.exceedsMaxmemory() : freeBytes(number) < 0) && guard.mayEvict()) {
                 begin(SLICE_NANOS);
                 Limit limit = limit(number);
                 more |= limit.makeRoom() && !limit.onlyBlessed && freeBytes(number) < 0;

@@ -117,7 +117,9 @@ public final class MemoryGuard implements AutoCloseable {
     }
 
     private void followBudget() {
-        ceiling.follow(takenBytes(), !condition.loading() && !condition.replica());
+        // in this order, so that the size is not that of a load which has just ended
+        boolean applies = !condition.loading() && !condition.replica();
+        ceiling.follow(takenBytes(), applies);
         tellWriters();
     }
 
@@ -208,6 +210,11 @@ public final class MemoryGuard implements AutoCloseable {
     private long freeBelowBoth() {
         long most = Math.min(maxmemoryBytes(), ceiling.bytes());
         return most == Long.MAX_VALUE ? most : most - takenBytes();
+    }
+
+    /** Whether the node evicts keys without a write. The ceiling is no reason for this: an index may still grow after a start. */
+    boolean exceedsMaxmemory() {
+        return limit.value() > 0 && takenBytes() > maxmemoryBytes();
     }
 
     /** The unused parts of reserves count as used. */

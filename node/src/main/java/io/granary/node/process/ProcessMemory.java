@@ -18,7 +18,7 @@ public final class ProcessMemory implements MemoryMeter {
     @Override
     public long limitBytes() {
         if (group != null) {
-            groupLimitBytes = group.limitBytes();
+            groupLimitBytes = group.limitBytes(groupLimitBytes);
         }
         return groupLimitBytes;
     }

@@ -32,9 +32,18 @@ public record ControlGroup(Path folder) {
 
     /** The lowest limit; the highest number if there is none any more. */
     public long limitBytes() {
+        return limitBytes(Long.MAX_VALUE);
+    }
+
+    /** @param knownBytes the result if a file cannot be read, as in a process that can open no more files */
+    public long limitBytes(long knownBytes) {
         long least = Long.MAX_VALUE;
         for (String file : LIMIT_FILES) {
-            for (String line : lines(file)) {
+            List<String> lines = lines(file);
+            if (lines.isEmpty() && Files.exists(folder.resolve(file))) {
+                return knownBytes;
+            }
+            for (String line : lines) {
                 least = line.equals("max") ? least : Math.min(least, Long.parseLong(line));
             }
         }

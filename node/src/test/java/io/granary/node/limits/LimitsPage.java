@@ -66,10 +66,13 @@ final class LimitsPage {
     static List<Row> rows() {
         List<Row> rows = new ArrayList<>();
         String section = "";
+        boolean inTableOfLimits = false;
         for (String line : lines()) {
             if (line.startsWith("## ")) {
                 section = line;
-            } else if (line.startsWith("| ") && !line.startsWith("| limit |")) {
+            } else if (line.isEmpty() || line.startsWith("| limit |")) {
+                inTableOfLimits = !line.isEmpty();
+            } else if (inTableOfLimits && line.startsWith("| ")) {
                 String[] cells = line.split(" ?\\| ?", -1);
                 rows.add(new Row(cells[1], cells[2], cells[3], section.equals(HEAP_SECTION)));
             }

@@ -81,6 +81,26 @@ final class SmallHeapTest {
                 })));
     }
 
+    @Test
+    void aFullProcessRefusesLargeScriptsAndSearchesButNotSmallOnes() {
+        String script = "return #string.rep('x', ARGV[1])";
+        try (Connection client = node.connect()) {
+            reply(client, words("FT.CREATE full PREFIX 1 full: SCHEMA n NUMERIC"));
+            assertThat(firstError(client, 40, i -> words("HSET full:" + i + " n " + i + " f", i + text(50 * KB)))).isEmpty();
+            client.configure("memory-limit", "1mb");
+            try (Connection late = node.connect()) {
+                assertThat(error(late, "EVAL", script, "0", "" + 4 * MB)).contains("memory for scripts", "memory-limit");
+                assertThat(error(late, "EVAL", script, "0", "1000")).isEmpty();
+                assertThat(error(late, words("FT.AGGREGATE full * LOAD 1 f GROUPBY 1 @f"))).contains("OOM", "memory-limit");
+                assertThat(error(late, words("FT.SEARCH full * NOCONTENT"))).isEmpty();
+            } finally {
+                client.configure("memory-limit", "0");
+                reply(client, words("FT.DROPINDEX full DD"));
+            }
+            assertThat(error(client, "EVAL", script, "0", "" + 4 * MB)).isEmpty();
+        }
+    }
+
     /**
      * The sizes of rows are estimated. The limits of the whole heap leave out the young generation, and count the node's own objects. The
      * class path of the tests doubles these.

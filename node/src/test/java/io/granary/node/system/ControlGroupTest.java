@@ -25,6 +25,12 @@ class ControlGroupTest {
     }
 
     @Test
+    void aFileThatCannotBeReadDoesNotLiftTheLimit() throws IOException {
+        Files.createDirectory(folder.resolve("memory.max"));
+        assertThat(new ControlGroup(folder).limitBytes(2000)).isEqualTo(2000);
+    }
+
+    @Test
     void socketsAndOtherProcessesCountButNotTheCacheOfFiles() throws IOException {
         Files.writeString(folder.resolve("memory.stat"), "anon 500\nfile 9000\npagetables 1\nsock 20\nanon_thp 9000\n");
         assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(521);
