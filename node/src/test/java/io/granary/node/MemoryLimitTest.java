@@ -110,11 +110,27 @@ class MemoryLimitTest {
     }
 
     @Simulated
-    void aCopyThatDoesNotFitIsRefused() {
+    void aShortRequestCreatesNoValueThatDoesNotFit() {
         try (TestNode node = node("auto"); Connection client = node.connect()) {
             client.ask("SETRANGE", "large", "9000000", "x");
             assertThat(client.ask("COPY", "large", "second").text()).startsWith("OOM").contains("memory-limit");
+            assertThat(client.ask("CMS.INITBYDIM", "sketch", "2000000", "1").text()).startsWith("OOM").contains("memory-limit");
             assertThat(client.ask("DBSIZE").text()).isEqualTo("1");
+        }
+    }
+
+    @Simulated
+    void aFullReplicaRecoversWhenItsPrimaryHasDeletedKeys() {
+        try (TestNode primary = node("0", "--memory-limit", "0"); TestNode replica = node("auto", "--repl-timeout", "15");
+                Connection ofPrimary = primary.connect(); Connection ofReplica = replica.connect()) {
+            ofReplica.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
+            ofPrimary.ask("SET", "large", "x");
+            assertThat(ofPrimary.ask("WAIT", "1", "5000").text()).isEqualTo("1");
+            ofPrimary.ask("SETRANGE", "large", "20000000", "x");
+            await().until(() -> ofReplica.cli("PROBLEMS").contains("takes no changes from its primary"));
+            ofPrimary.ask("DEL", "large");
+            ofPrimary.ask("SET", "small", "1");
+            await().until(() -> ofReplica.cli("KEYS", "*").equals("1) \"small\""));
         }
     }
 

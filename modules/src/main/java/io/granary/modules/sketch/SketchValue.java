@@ -103,11 +103,22 @@ public final class SketchValue {
         return record;
     }
 
+    /** Whether {@code maxmemory} and the limit of the process leave room for more bytes. */
+    public static boolean hasRoom(SlotCall call, long added) {
+        try {
+            call.requireMemory(added);
+        } catch (CommandException _) {
+            // the caller may have added items already, and has its own reply for the rest
+            return false;
+        }
+        return fitsMaxmemory(call, added);
+    }
+
     /**
      * Whether {@code maxmemory} leaves room for more bytes. If keys are evicted, the bytes only have to fit below the limit: the next
      * command makes room. A change that the primary has made is never refused.
      */
-    public static boolean hasRoom(SlotCall call, long added) {
+    private static boolean fitsMaxmemory(SlotCall call, long added) {
         CallSettings settings = call.settings();
         if (settings.streamed() || !settings.memoryLimited()) {
             return true;
@@ -122,9 +133,10 @@ public final class SketchValue {
      * @param tooLarge the error if the header is not valid, or if there is no memory for the blocks
      */
     public static long create(SlotCall call, ValueType type, Header header, CommandException tooLarge) {
-        if (!header.isValid() || !hasRoom(call, header.valueLength() - header.length())) {
+        if (!header.isValid() || !fitsMaxmemory(call, header.valueLength() - header.length())) {
             throw tooLarge;
         }
+        call.requireMemory(header.valueLength());
         try {
             return put(call, 1, SlotStore.NONE, type, header);
         } catch (MemoryExhaustedException _) {

@@ -49,6 +49,11 @@ final class DataCeiling {
         return bytes != Long.MAX_VALUE && budget.pressure() == MemoryPressure.FULL;
     }
 
+    /** Whether it {@link #isClosed}, although the buffers have had the time to give way. */
+    boolean staysClosed() {
+        return isClosed() && budget.pressureNanos() >= STALL_NANOS;
+    }
+
     /** Whether it {@link #isClosed}, but may open in a moment. */
     boolean stallsWrites() {
         return isClosed() && budget.recount() == MemoryPressure.FULL && budget.pressureNanos() < STALL_NANOS;

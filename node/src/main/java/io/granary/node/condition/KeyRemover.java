@@ -90,7 +90,7 @@ public final class KeyRemover implements AutoCloseable {
             return null;
         }
         stalled = guard.stallsWrites();
-        if (guard.refusesWithoutEviction()) {
+        if (stalled || guard.refusesWithoutEviction()) {
             return DataCeiling.REACHED;
         }
         if (!guard.mayEvict()) {

@@ -229,11 +229,11 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether writes are refused, whatever the policy says. */
     boolean refusesWithoutEviction() {
-        return ceiling.isClosed() || limit.value() == 0 && freeBelowBoth() < 0;
+        return ceiling.staysClosed() || limit.value() == 0 && freeBelowBoth() < 0;
     }
 
-    /** See {@link DataCeiling#stallsWrites}. */
-    boolean stallsWrites() {
+    /** Whether writes should wait, because the node is full and its buffers are about to give way. */
+    public boolean stallsWrites() {
         return ceiling.stallsWrites();
     }
 
@@ -258,7 +258,7 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
     public boolean hasRoomFor(long bytes) {
-        return bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR;
+        return bytes <= freeBelowBoth() - lowerLimit() / SPARE_DIVISOR && !ceiling.staysClosed();
     }
 
     /** The lower of {@code maxmemory} and the ceiling; the highest number if there is neither. */
@@ -295,7 +295,7 @@ public final class MemoryGuard implements AutoCloseable {
             return;
         }
         long free = freeBelowBoth();
-        boolean refuses = refusesWithoutEviction() && !stallsWrites()
+        boolean refuses = refusesWithoutEviction()
                 || free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
         if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
             String state = refuses ? "refuses writes, because its memory is full"

@@ -55,7 +55,7 @@ public final class MemorySection implements InfoSection {
                 .field("allocator_active", now.committed())
                 .field("allocator_resident", now.pages())
                 .field("allocator_muzzy", 0)
-                .size("total_system_memory", budget.isLimited() ? Math.min(budget.limitBytes(), now.system()) : now.system())
+                .size("total_system_memory", now.system())
                 .field("used_memory_lua", scripts.evalInterpreterBytes())
                 .field("used_memory_vm_eval", scripts.evalInterpreterBytes())
                 .field("used_memory_lua_human", HumanBytes.of(scripts.evalInterpreterBytes()))

@@ -28,7 +28,8 @@ final class LogBlocks {
     private @Nullable LogBlock last;
     private @Nullable LogBlock spare;
     private long end;
-    private long memoryBytes;
+    /** Other threads read it without the lock. */
+    private volatile long memoryBytes;
 
     /**
      * @param allocator allocates the blocks; called when the first one is needed
@@ -104,14 +105,14 @@ final class LogBlocks {
         if (old != null) {
             spare = null;
             if (old.bytes.refCnt() == 1 && old.segment.byteSize() == size) {
-                memoryBytes += size;
+                memoryBytes = memoryBytes + size;
                 return new LogBlock(old.bytes, old.segment, end);
             }
             old.bytes.release();
         }
         ByteBuf bytes = allocator.get().directBuffer(size, size);
         bytes.writerIndex(size);
-        memoryBytes += size;
+        memoryBytes = memoryBytes + size;
         return new LogBlock(bytes, MemorySegment.ofBuffer(bytes.nioBuffer(0, size)), end);
     }
 
@@ -128,7 +129,7 @@ final class LogBlocks {
     }
 
     private void free(LogBlock block) {
-        memoryBytes -= block.segment.byteSize();
+        memoryBytes = memoryBytes - block.segment.byteSize();
         if (spare == null) {
             spare = block;
         } else {

@@ -272,14 +272,23 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         context.fireChannelReadComplete();
     }
 
-    /** A replica may neither evict nor refuse a change. So a full one leaves the stream with its primary, as a slow one does. */
+    /**
+     * A replica may neither evict nor refuse a change. So a full one leaves the stream with its primary, as a slow one does. It does not
+     * wait for ever, because the deletions that would make room may be in this stream.
+     */
     private void readUnlessFull() {
-        if (stage == Stage.STREAM && owner.isFull()) {
-            channel().config().setAutoRead(false);
-            Future<?> _ = channel().eventLoop().schedule(this::readUnlessFull, FULL_POLL_MS, TimeUnit.MILLISECONDS);
-        } else if (!channel().config().isAutoRead()) {
+        if (stage != Stage.STREAM) {
+            return;
+        }
+        boolean full = owner.isFull();
+        if (channel().config().isAutoRead() == full) {
             heardNanos = clock.nanos();
-            channel().config().setAutoRead(true);
+            channel().config().setAutoRead(!full);
+        }
+        if (full && silentMs() > timeoutMs.getAsLong()) {
+            end(LinkEnd.Kind.FAULT, "this node has had no room for the master's stream below its memory-limit");
+        } else if (full) {
+            Future<?> _ = channel().eventLoop().schedule(this::readUnlessFull, FULL_POLL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -431,6 +440,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
                 begun.apply(early.readSlice(Math.min(EARLY_SLICE_BYTES, early.readableBytes())));
             }
             channel().config().setAutoRead(true);
+            readUnlessFull();
         } catch (StreamException e) {
             broken(e);
         } catch (RuntimeException | Error fault) {

@@ -247,8 +247,8 @@ final class ReplicationClient implements LinkOwner {
             case LOST, LATER, SUPERSEDED -> upMs > SOON_MS_MAX ? 0 : Math.min(SOON_MS_MAX, SOON_MS << Math.min(soon++, 10));
             case FAULT, NEEDS_FULL_SYNC -> {
                 long offset = replication.offset();
-                // the stream has failed at the same offset twice: a full sync may succeed where the stream cannot
-                needsAll |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || wasUp && offset == faultOffset;
+                // the stream has failed at the same offset twice, or has no room: a full sync may succeed where the stream cannot
+                needsAll |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || wasUp && (offset == faultOffset || isFull());
                 faultOffset = offset;
                 long afterFaultMs = Math.min(AFTER_FAULT_MS_MAX, AFTER_FAULT_MS << Math.min(faults++, 10));
                 if (!wasUp) {

@@ -152,10 +152,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     /** Bytes of memory that the history takes. */
     public long memoryBytes() {
-        lock.lock();
-        long bytes = blocks.memoryBytes();
-        lock.unlock();
-        return bytes;
+        return blocks.memoryBytes();
     }
 
     // ---- changes of state: the locks of all slots are held ----

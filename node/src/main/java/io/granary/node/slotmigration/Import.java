@@ -167,7 +167,7 @@ final class Import implements StreamSource {
 
     @Override
     public boolean waits() {
-        return phase == Phase.RECEIVING && throttle.waits();
+        return phase == Phase.RECEIVING && (throttle.waits() || services.memory().stallsWrites());
     }
 
     @Override

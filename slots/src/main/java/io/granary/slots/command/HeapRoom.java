@@ -14,7 +14,7 @@ public final class HeapRoom {
     /** The arguments of a shorter request are copied without a measurement. */
     private static final int SHORT_REQUEST_BYTES = 1024;
 
-    /** Up to this size, an allocation or a whole share does not ask the budget of the process. So small requests work in a full node. */
+    /** A smaller allocation does not ask the budget of the process, and a share asks once for so many bytes. */
     private static final long SMALL_BYTES = 1 << 20;
 
     private HeapRoom() {}
@@ -54,7 +54,7 @@ public final class HeapRoom {
 
     /** Takes a part of a share. */
     public static void take(HeapShare share, long bytes) {
-        if (share.taken() + bytes > SMALL_BYTES && JavaHeap.budget().refuses(bytes, true)) {
+        if (share.taken() % SMALL_BYTES + bytes >= SMALL_BYTES && JavaHeap.budget().refuses(bytes, true)) {
             throw Errors.BEYOND_LIMIT;
         }
         if (!share.take(bytes)) {
