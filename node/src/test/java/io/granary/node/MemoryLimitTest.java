@@ -3,10 +3,13 @@ package io.granary.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +28,13 @@ class MemoryLimitTest {
     private static TestNode node(String maxmemory, String... more) {
         return TestNode.start(Stream.concat(Stream.of("--memory-limit", "16mb", "--maxmemory", maxmemory,
                 "--maxmemory-policy", "allkeys-lru", "--repl-diskless-sync-delay", "0"), Stream.of(more)).toArray(String[]::new));
+    }
+
+    /** The folder of a {@link TestNode} may be on a tmpfs, where a file saves no memory. */
+    private static SimulatedServer withDisk(Path folder, String... directives) throws IOException {
+        SimulatedServer server = new SimulatedServer(folder, List.of(directives));
+        server.start();
+        return server;
     }
 
     /** Returns the first error, or {@link #WRITTEN}. */
@@ -120,8 +130,9 @@ class MemoryLimitTest {
     }
 
     @Simulated
-    void aFullReplicaRecoversWhenItsPrimaryHasDeletedKeys() {
-        try (TestNode primary = node("0", "--memory-limit", "0"); TestNode replica = node("auto", "--repl-timeout", "15");
+    void aFullReplicaRecoversWhenItsPrimaryHasDeletedKeys(@TempDir Path folder) throws IOException {
+        try (SimulatedServer primary = withDisk(folder, "--repl-diskless-sync-delay", "0");
+                SimulatedServer replica = withDisk(folder, "--memory-limit", "16mb", "--repl-timeout", "15");
                 Connection ofPrimary = primary.connect(); Connection ofReplica = replica.connect()) {
             ofReplica.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
             ofPrimary.ask("SET", "large", "x");

@@ -54,6 +54,10 @@ final class ClientEviction {
         return true;
     }
 
+    boolean hasBudget() {
+        return budget.isLimited();
+    }
+
     boolean isLowOnMemory() {
         return budget.measuredPressure().reaches(MemoryPressure.LOW);
     }

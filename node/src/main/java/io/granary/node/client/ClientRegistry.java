@@ -295,6 +295,11 @@ public final class ClientRegistry {
         return limits.eviction().refusesRequest(session, bytes, log);
     }
 
+    /** Whether the node has a {@code memory-limit}. */
+    boolean hasBudget() {
+        return limits.eviction().hasBudget();
+    }
+
     /** Whether the replies of slow readers must not pile up. */
     boolean isLowOnMemory() {
         return limits.eviction().isLowOnMemory();

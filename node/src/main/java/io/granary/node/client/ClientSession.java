@@ -246,6 +246,7 @@ public final class ClientSession extends ClientState {
         long size = replies.size();
         if (size > 0 && (suspension.withholds() || answers.mustWait())) {
             suspension.withhold(replies);
+            summand.countState();
             answers.clear();
             return;
         }
@@ -307,6 +308,7 @@ public final class ClientSession extends ClientState {
     void send(WithheldReplies replies) {
         active();
         long bytes = replies.bytes();
+        summand.countState();
         countSent(bytes);
         output().send(replies);
         sent(bytes);
@@ -595,7 +597,7 @@ public final class ClientSession extends ClientState {
 
     /** Memory that the requests and replies of this client hold, in bytes. */
     long bufferBytes() {
-        return inputCapacity() + outputBytes() + transaction().bytes();
+        return inputCapacity() + outputBytes() + transaction().bytes() + suspension.withheldBytes();
     }
 
     /** The replies that the client has not read yet. They exist as long as {@link #context}. */

@@ -170,7 +170,7 @@ public final class ClientSums {
             int keys = session.profile().watched();
             int now = (waiting == null ? 0 : waiting.isTimed() ? BLOCKED | TIMED : BLOCKED) | (session.subscribed() ? SUBSCRIBED : 0)
                     | (keys > 0 ? WATCHING : 0) | (replica ? REPLICA : 0);
-            long bytes = replica ? 0 : session.inputCapacity() + session.transaction().bytes();
+            long bytes = replica ? 0 : session.inputCapacity() + session.transaction().bytes() + session.suspension().withheldBytes();
             if (now != states || keys != watched || bytes != requestBytes) {
                 input.note(session.inputBytes());
                 change(now, keys, bytes, replyBytes);

@@ -15,7 +15,8 @@ public final class InputBuffer {
     /** The most that can be held. */
     public static final int BYTES_MAX = Integer.MAX_VALUE - (1 << 20);
 
-    private static final int INITIAL_BYTES = 16 * 1024;
+    /** Thousands of clients may each have one short request that waits. */
+    private static final int INITIAL_BYTES = 512;
     /** A buffer above this size is replaced by a smaller one when it holds only a few bytes. */
     private static final int ROOMY_BYTES = 1024 * 1024;
 

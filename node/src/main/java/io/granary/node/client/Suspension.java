@@ -299,6 +299,12 @@ public final class Suspension {
         }
     }
 
+    /** The memory of long withheld replies. Without a budget they do not count, because they would evict keys. From any thread. */
+    long withheldBytes() {
+        WithheldReplies replies = withheld;
+        return replies != null && replies.bytes() > ClientSession.FREE_REPLY_BYTES && session.registry().hasBudget() ? replies.bytes() : 0;
+    }
+
     /** Waits for what the withheld replies need: a valid lease, or a log that is safe up to their last write. */
     void await() {
         // the caller has just found that the replies have to wait longer

@@ -21,6 +21,7 @@ final class WithheldReplies {
     private boolean hadLease;
     private boolean repeatable = true;
     private long offset;
+    private long bytes;
 
     /** @param term the lease's */
     WithheldReplies(int term) {
@@ -50,11 +51,8 @@ final class WithheldReplies {
         return offset;
     }
 
+    /** The length of all replies that were taken. From any thread. */
     long bytes() {
-        long bytes = 0;
-        for (ByteBuf chunk : chunks) {
-            bytes += chunk.readableBytes();
-        }
         return bytes;
     }
 
@@ -64,6 +62,7 @@ final class WithheldReplies {
         confirms |= batch.needsConfirmation();
         hadLease |= batch.hadLease();
         repeatable &= batch.isRepeatable();
+        bytes += buffer.size();
         buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
         buffer.reuse();
         replies += batch.count();

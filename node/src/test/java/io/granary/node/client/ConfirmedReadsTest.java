@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.condition.ClientDelays.PausePurpose;
+import io.granary.node.config.BadValueException;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.slots.Slot;
@@ -209,6 +211,18 @@ class ConfirmedReadsTest {
         writeUnconfirmed("SET a 1");
         log.confirmed(true);
         assertWaitsForReplicas("GET a");
+    }
+
+    @Test
+    void whatWaitsForTheReplicasCountsInTheBudgetWithItsSize() throws BadValueException {
+        loop.configuration.set(List.of("memory-limit", "16mb"), true);
+        writeUnconfirmed("SETRANGE a 99999 x");
+        assertThat(client.send("GET a\r\n") + client.send("PING\r\n")).isEmpty();
+        assertThat(loop.budget.bytes(MemoryPart.CLIENTS)).isBetween(100_000L, 101_000L);
+
+        replicate();
+        assertThat(client.received()).endsWith("x\r\n+PONG\r\n");
+        assertThat(loop.budget.bytes(MemoryPart.CLIENTS)).isZero();
     }
 
     @Test
