@@ -32,6 +32,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
 import io.granary.slots.Slot;
+import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.sources.SourceDefinition;
 import java.io.IOException;
@@ -292,6 +293,7 @@ class ArchitectureTest {
     @Test
     void nothingStaticChanges() {
         check(fields().that().areStatic().and().areDeclaredInClassesThat().resideInAPackage("io.granary..")
+                .and().doNotHaveFullName(JavaHeap.class.getName() + ".budget")
                 .should(new ArchCondition<JavaField>("be final and of an unchangeable type") {
                     @Override
                     public void check(JavaField field, ConditionEvents events) {
@@ -300,6 +302,12 @@ class ArchitectureTest {
                         }
                     }
                 }));
+    }
+
+    /** The heap belongs to the process, so its budget is the one static field that changes. Nodes that share a JVM leave it alone. */
+    @Test
+    void onlyMainGivesTheHeapABudget() {
+        check(noClasses().that().doNotHaveSimpleName("Main").should().callMethod(JavaHeap.class, "budget", JavaHeap.Budget.class));
     }
 
     /** The content of an array can always change. So a static array must be private, with a name in capitals. */

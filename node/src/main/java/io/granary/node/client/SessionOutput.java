@@ -18,8 +18,9 @@ final class SessionOutput {
     /** Replies up to this length are copied if the socket does not take them at once. */
     private static final int COPIED_REPLY_BYTES = 16 * 1024;
 
-    /** From {@code <netinet/tcp.h>} of Linux. The sockets of Java ignore this option. */
-    private static final ChannelOption<Integer> UNSENT_BYTES_MAX = new IntegerUnixChannelOption("TCP_NOTSENT_LOWAT", 6, 25);
+    // <netinet/tcp.h> of Linux; the sockets of Java ignore this option
+    private static final int IPPROTO_TCP = 6;
+    private static final int TCP_NOTSENT_LOWAT = 25;
     private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
     private final ChannelHandlerContext context;
@@ -62,7 +63,7 @@ final class SessionOutput {
     void limitSocket() {
         if (LINUX && !socketLimited) {
             socketLimited = true;
-            trySet(UNSENT_BYTES_MAX, 2 * ClientSession.TIGHT_REPLY_BYTES);
+            trySet(new IntegerUnixChannelOption("TCP_NOTSENT_LOWAT", IPPROTO_TCP, TCP_NOTSENT_LOWAT), 2 * ClientSession.TIGHT_REPLY_BYTES);
         }
     }
 
