@@ -92,7 +92,7 @@ final class VoterChoice {
     }
 
     private boolean isConnected(@Nullable Node node) {
-        return node == state.myself || node != null && node.openLink() != null && !node.isFailing();
+        return node != null && Answers.runs(state, node);
     }
 
     private boolean remembers() {

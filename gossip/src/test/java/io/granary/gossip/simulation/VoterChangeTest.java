@@ -83,6 +83,21 @@ final class VoterChangeTest extends OnQuorumCluster {
         return simulation.ask(primary, Voting.request(voters, force)).error();
     }
 
+    /** The primary counts as failed for as long as it waits for the lost node. */
+    @Test
+    void aLostVoterCanLeaveTheListWhileThePrimaryWaitsForIt() {
+        start(1, 2);
+        simulation.nameVoters(nodes(1, 3));
+        List.of(primary, node(3)).forEach(node -> node.kill(false));
+        simulation.run(2 * NODE_TIMEOUT_MS);
+        primary.start();
+        simulation.run(3 * NODE_TIMEOUT_MS);
+        assertThat(replica.view().reaches(primary.id())).isFalse();
+        assertThat(refusal(nodes(1, 2), false)).isNull();
+        nodes(1, 2).forEach(node -> simulation.ask(node, new OperatorRequest.Forget(node(3).id().hex())));
+        awaitWrite();
+    }
+
     @Test
     void aVoterWithAFullDiskCanBeReplaced() {
         startFiveNodes();
