@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.gossip.Output;
+import io.granary.node.problem.ProblemCode;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
@@ -49,9 +50,10 @@ public final class VoterSwitch {
         return change(voters.isEmpty() ? "OWNERS" : "SET", voters, deadline);
     }
 
-    /** Requires that a list can be forced: the majority is gone, also for the other nodes, and not only for this tool. */
-    public void requireLostMajority(List<NodeReport> voters) throws ClusterUnhealthy {
-        if (!survey.voters().lackMajority()) {
+    /** Requires that a list can be forced: a change is stuck, or the majority is gone, and not only for this tool. */
+    public void requireForceable(List<NodeReport> voters) throws ClusterUnhealthy {
+        boolean stuck = survey.complaints().anyMatch(each -> each.problem().is(ProblemCode.VOTERS_CHANGING));
+        if (!stuck && !survey.voters().lackMajority()) {
             throw new ClusterUnhealthy((survey.voters().areNamed() ? "a majority of the voters runs, so they need no force"
                     : "this cluster has no named voters; granary fix replaces lost primaries") + "; nothing was changed");
         }

@@ -127,7 +127,7 @@ final class FailoverCommand implements Callable<Integer> {
         }
         List<NodeReport> voters = survey.voters().survivors();
         VoterSwitch change = new VoterSwitch(survey, options.access());
-        change.requireLostMajority(voters);
+        change.requireForceable(voters);
         losses.forEach(options.screen()::sayAlways);
         options.screen().sayAlways(change.loss(voters));
         options.consent().require(options.screen(), "Do this?");

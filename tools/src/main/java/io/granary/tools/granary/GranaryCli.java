@@ -42,8 +42,8 @@ public final class GranaryCli {
             new Task("Watch a cluster", List.of(StatusCommand.class, InfoCommand.class, TopCommand.class, DashboardCommand.class)),
             new Task("Check and repair", List.of(CheckCommand.class, CompareCommand.class, FixCommand.class)),
             new Task("Set up and change nodes", List.of(
-                    CreateCommand.class, AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class,
-                    PromiseCommand.class, VotersCommand.class, SetTimeoutCommand.class, CallCommand.class)),
+                    CreateCommand.class, AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class)),
+            new Task("Change settings", List.of(PromiseCommand.class, VotersCommand.class, SetTimeoutCommand.class, CallCommand.class)),
             new Task("Move slots", List.of(ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class)),
             new Task("Move in, or keep a standby", List.of(
                     FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, RejoinCommand.class, ImportCommand.class)),

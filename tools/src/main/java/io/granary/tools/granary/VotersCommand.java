@@ -39,8 +39,8 @@ final class VotersCommand implements Callable<Integer> {
     private boolean owners;
 
     @Option(names = "--force",
-            description = "if the majority is lost for good, give the votes to the nodes of --set, or else to nodes that answer. The "
-                    + "command states the possible loss, and asks")
+            description = "if the majority is lost for good or a change is stuck, give the votes to the nodes of --set, or else to nodes "
+                    + "that answer. The command states the possible loss, and asks")
     private boolean force;
 
     @Mixin
@@ -75,7 +75,7 @@ final class VotersCommand implements Callable<Integer> {
             return names == null && !owners ? survey : change.set(names == null ? List.of() : nodes(survey, names), options.deadline());
         }
         List<NodeReport> voters = names == null ? survey.voters().survivors() : nodes(survey, names);
-        change.requireLostMajority(voters);
+        change.requireForceable(voters);
         options.screen().sayAlways(change.loss(voters));
         options.consent().require(options.screen(), "Do this?");
         return change.force(voters, options.deadline());

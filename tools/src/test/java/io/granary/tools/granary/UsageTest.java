@@ -33,6 +33,7 @@ class UsageTest {
         "add-node", "del-node", "failover", "failover :1 :2 --force --takeover", "import :1", "import :1 --from x",
         "import :1 --from :2 --pipeline 0", "follow", "follow :1 :2 --standalone-server 9", "following :1 --discard",
         "check :1 --timeout 0", "completion", "completion fish", "set-timeout :1 1000 1000",
+        "voters :1 --owners --force", "create :1 :2 --voters",
         "call :1 PING --only-primaries --only-replicas", "rebalance :1 --weight abc", "rebalance :1 --weight abc=-1",
         "rebalance :1 --weight abc=much", "check :1 --replicas -1", "up --timeout -1",
         "-h 127.0.0.1 -p 7001", "check --no-such-option --help", "help no-such-verb", "chek --help", "up -h 127.0.0.1 -p 7001",
