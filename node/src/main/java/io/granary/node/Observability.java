@@ -129,7 +129,7 @@ final class Observability {
                 commands.calls(),
                 commands.errors(),
                 commands.latencies(),
-                SmallSections.cluster(facts.clustered()),
+                SmallSections.cluster(facts.clustered(), peers.formation()::awaitsVote),
                 SmallSections.databases(
                         keyspace, storage.expiry(), server < 0 ? 0 : StandaloneDatabases.firstOfServer(server)),
                 SmallSections.debug(statistics),

@@ -91,6 +91,11 @@ public final class ClusterFormation implements AutoCloseable {
         return underWay;
     }
 
+    /** Whether this node is on its way, and may still get a vote. From any thread. */
+    public boolean awaitsVote() {
+        return underWay && settings.voters() > 0;
+    }
+
     /** Whether a seed was found at this address. From any thread. */
     public boolean isSeed(InetAddress address) {
         return seeds.isSeed(address);

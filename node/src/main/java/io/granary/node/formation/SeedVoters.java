@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * cost a node its vote, but no write.
  *
  * <p>The first seeds all propose themselves, unless the cluster has ever had a list. Later, one of them may start without a vote,
- * because it has lost its volume and its ID. It then takes the seat of a voter that has failed, and that is none of the seeds. If there is
- * no such seat, an operator has chosen other voters, and they stay.
+ * because it has lost its volume and its ID. It then takes the seat of a voter that has failed, and that is none of the seeds. If that
+ * seat was removed, it proposes all seeds again. Otherwise an operator has chosen other voters, and they stay.
  */
 final class SeedVoters {
 
@@ -39,7 +39,8 @@ final class SeedVoters {
         List<NodeId> lost = list.voters().stream().filter(id -> !isLinked(id, view)).toList();
         // while an update brings the directive to one seed after the other, each must become ready
         boolean first = list.version() == 0 && seeds.stream().allMatch(seed -> seed.plan().equals(settings.text()));
-        if (!first && (list.names(me) || lost.isEmpty())) {
+        boolean shrunk = list.isNamed() && list.voters().size() < settings.voters();
+        if (!first && (list.names(me) || lost.isEmpty() && !shrunk)) {
             return Optional.empty();
         }
         List<NodeId> ids = seeds.stream().map(seed -> new NodeId(seed.self().id())).distinct().toList();
@@ -49,8 +50,11 @@ final class SeedVoters {
         if (ids.size() < settings.voters() || !ids.stream().allMatch(id -> isLinked(id, view))) {
             return waiting("this node has no vote, and needs all of the first " + settings.voters() + " seeds to get one");
         }
-        if (first) {
+        if (first || ids.containsAll(list.voters())) {
             return naming(ids.stream());
+        }
+        if (lost.isEmpty()) {
+            return Optional.empty();
         }
         return lost.stream().filter(id -> seeds.stream().noneMatch(seed -> hears(seed, id))).findFirst()
                 .flatMap(former -> naming(list.voters().stream().map(id -> id.equals(former) ? me : id)))

@@ -8,6 +8,7 @@ import io.granary.slots.keyspace.Keyspace;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -54,8 +55,13 @@ public final class SmallSections {
         });
     }
 
-    public static InfoSection cluster(boolean enabled) {
-        return new Section("Cluster", Shown.BY_DEFAULT, out -> out.field("cluster_enabled", enabled));
+    public static InfoSection cluster(boolean enabled, BooleanSupplier awaitsVote) {
+        return new Section("Cluster", Shown.BY_DEFAULT, out -> {
+            out.field("cluster_enabled", enabled);
+            if (enabled && awaitsVote.getAsBoolean()) {
+                out.field("cluster_awaits_vote", 1);
+            }
+        });
     }
 
     /**

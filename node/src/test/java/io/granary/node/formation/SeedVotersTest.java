@@ -117,6 +117,20 @@ class SeedVotersTest {
         assertThat(seeds).noneMatch(seed -> seed.view().voters().list().isNamed());
     }
 
+    @Simulated
+    void aSeedWhoseSeatWasRemovedVotesAgain() throws IOException {
+        form(false);
+        SimulatedServer lost = seeds.getLast();
+        lost.kill(true);
+        lost.eraseDisk();
+        String two = seeds.stream().limit(2).map(seed -> seed.view().myself().id().hex()).collect(Collectors.joining(" "));
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(atPrimary("CLUSTER VOTERS SET " + two)).isEqualTo("OK"));
+
+        start(lost);
+        awaitReady();
+        assertAllVote(lost);
+    }
+
     private void restartInTurn() {
         for (SimulatedServer seed : seeds) {
             seed.terminate();

@@ -96,6 +96,11 @@ public final class Leaving {
         if (!voters.areNamed() || !voters.includes(leaver) || voters.areChanging() && !leaver.runs()) {
             return Optional.empty();
         }
+        // each voter of a new list must answer
+        if (leaver.runs() && !voters.down().isEmpty()) {
+            throw new ClusterUnhealthy("a voter that is down would lose its vote, too; nothing was changed. "
+                    + new Advice(survey).start(voters.down()).text());
+        }
         Survey after = new VoterSwitch(survey, links.access()).set(voters.among(this::stays), deadline);
         return Optional.of(new Survey(after.reports().stream().filter(this::stays).toList(), after.caller()).voters());
     }

@@ -93,8 +93,8 @@ public final class VoterSwitch {
         propose(proposer, Stream.concat(Stream.of("CLUSTER", "VOTERS", verb), ids.stream()).toArray(), deadline);
         while (true) {
             Survey now = Survey.spreadingFrom(survey.answering().stream().map(NodeReport::address).toList(), access).members();
-            List<NodeReport> behind = now.answering().stream()
-                    .filter(node -> node.voters() == null ? !ids.isEmpty() : !node.voters().lists().equals(List.of(ids))).toList();
+            List<NodeReport> behind = survey.answering().stream()
+                    .filter(node -> now.find(node.id()).filter(again -> has(again, ids)).isEmpty()).toList();
             if (behind.isEmpty()) {
                 return now;
             }
@@ -103,6 +103,10 @@ public final class VoterSwitch {
             }
             Deadline.pause(RETRY_MS);
         }
+    }
+
+    private static boolean has(NodeReport node, List<String> ids) {
+        return node.reachable() && (node.voters() == null ? ids.isEmpty() : node.voters().lists().equals(List.of(ids)));
     }
 
     private void propose(NodeReport proposer, Object[] command, Deadline deadline) throws IOException {

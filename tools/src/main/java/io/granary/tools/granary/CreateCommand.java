@@ -66,6 +66,7 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), voters || addresses.size() >= least, "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least
                 + " nodes with --replicas " + replicas + ". With --voters, one primary is enough");
         Usage.require(options.spec(), addresses.size() >= ClusterVoters.USUAL, "--voters needs three nodes");
+        Usage.require(options.spec(), !voters || replicas > 0, VotersCommand.NEEDS_REPLICAS);
         Screen screen = options.screen();
         Deadline deadline = options.deadline();
         if (wait) {

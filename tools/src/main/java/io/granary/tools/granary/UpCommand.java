@@ -142,6 +142,8 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
         Usage.require(spec, !promise || !LocalCluster.existing(data.path()).nodes().isEmpty() || replicas(cluster) > 0,
                 "--promise needs a replica of each primary: six nodes, or --replicas 1");
+        Usage.require(spec, !voters || witness || replicas != null || cluster.replicasByDefault() > 0 || !cluster.isNew(),
+                VotersCommand.NEEDS_REPLICAS);
         voters |= witness;
         Usage.require(spec, !voters || count >= ClusterVoters.USUAL, "--voters and --witness need three nodes");
         Screen screen = output.screen(spec);

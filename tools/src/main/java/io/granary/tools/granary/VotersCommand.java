@@ -28,6 +28,7 @@ final class VotersCommand implements Callable<Integer> {
 
     /** Describes the option of the verbs that create a cluster. */
     static final String OPTION = "name three voters, so that one or two shards fail over by themselves: see `granary voters`";
+    static final String NEEDS_REPLICAS = "a failover needs replicas: add --replicas 2 for one shard of three nodes, or --replicas 1";
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();

@@ -117,6 +117,7 @@ class VotersVerbTest extends WithOperator {
             lose(site, 2);
             assertThat(type(site, 3, "voters @0 --force --yes")).contains("a majority of the voters runs");
             assertThat(type(site, 3, "voters @0 --owners")).contains("needs all members");
+            assertThat(type(site, 3, "del-node @0 @1")).contains("would lose its vote, too");
             site.newServer("", Site.OLD_PASSWORD);
             type(site, 0, "add-node @3 @0 --replica");
             assertThat(voters(type(site, 0, "del-node @0 @2"))).containsExactly("@0", "@1", "@3");
@@ -146,6 +147,23 @@ class VotersVerbTest extends WithOperator {
                 repair(site, clients, operator(site));
                 clients.requireWrites(SlotSet.EMPTY);
             }
+        }
+    }
+
+    @Simulated
+    void theRemovalOfALostReplicaEndsTheWaitOfARestartedPrimary() throws IOException {
+        try (Site site = threeNodes()) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            site.servers().forEach(server -> site.kill(server, true));
+            site.revive(site.servers().get(1));
+            lose(site, 2);
+            site.revive(site.servers().getFirst());
+            Pause.ms(3L * NODE_TIMEOUT_MS);
+
+            assertThat(voters(type(site, 0, "del-node @0 @2 --yes"))).containsExactly("@0", "@1");
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
         }
     }
 
