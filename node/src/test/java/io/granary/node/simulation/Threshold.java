@@ -68,7 +68,9 @@ public enum Threshold {
     CROWDED_EXPORT("node/slotmigration/SlotExportQueue.count", "READY_BYTES", 256),
     FURTHER_CATCH_UP("node/slotmigration/Export.catchUp", "NEARLY_EVEN_BYTES", 64),
     IMPORT_WINDOW("node/slotmigration/ImportThrottle.waits", "windowBytes", 256),
-    SAVE_AFTER_MOVES("node/slotmigration/SlotMigrations.saveWhenQuiet", "QUIET_NANOS");
+    SAVE_AFTER_MOVES("node/slotmigration/SlotMigrations.saveWhenQuiet", "QUIET_NANOS"),
+
+    MEMORY_LOW("node/process/MemoryBudget.freeBytes", "calmBytes", 1 << 20);
 
     private static final ClassDesc HOOKS = ClassDesc.of(Threshold.class.getPackageName(), "SimulatorHooks");
 

@@ -98,6 +98,7 @@ public final class Features {
         } else if (random.nextInt(PLAYS_PER_LONG_STRING) == 0) {
             chosen.add(new LongString(safety));
         }
+        chosen.add(new TightMemory());
         // its check comes last, because it waits until all expired keys are deleted
         chosen.add(new RandomCommands(load));
         String named = System.getProperty("granary.features");
