@@ -6,13 +6,19 @@ import io.granary.gossip.StoredVoters;
 import io.granary.gossip.VoterList;
 import io.granary.gossip.VoterMessage;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** All nodes have the same list of voters in one version. What a node says during a change of the list survives a loss of power. */
 final class OneListPerVersion implements Invariant {
 
+    private record Sent(SimulatedNode node, long version, VoterMessage message) {}
+
     private final Map<Long, VoterList> lists = new HashMap<>();
+    /** Reading the file for each repeated message would take most of the time of a play. */
+    private final Set<Sent> checked = new HashSet<>();
 
     @Override
     public void does(SimulatedNode node, Output output, long nowMs) {
@@ -23,7 +29,7 @@ final class OneListPerVersion implements Invariant {
                 Invariant.violated("%s has %s, and another node had %s", node, list, earlier);
             }
             VoterMessage message = heartbeat.extension(VoterMessage.class);
-            if (message != null && !isStored(message, list.version(), node)) {
+            if (message != null && checked.add(new Sent(node, list.version(), message)) && !isStored(message, list.version(), node)) {
                 Invariant.violated("%s sends %s before its save", node, message);
             }
         }
