@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.endurance.feature.Feature;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,16 +9,18 @@ import java.util.random.RandomGenerator;
 /**
  * How a cluster and its clients are set up for one play.
  *
+ * @param voting who votes at the beginning
  * @param directives beside those of the course
  * @param restMs between two requests, a client rests for at most so long for each client of the play; 0 for the shortest rest
  * @param opening before all steps, the primary of this step's slot falls silent, and a replica has to replace it; null for no such check
  */
-record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs, List<String> directives, int restMs, Step opening) {
+record Conditions(
+        Course course, Voting voting, int shards, int replicasEach, int nodeTimeoutMs, List<String> directives, int restMs, Step opening) {
 
     static final int USUAL_TIMEOUT_MS = 3000;
     static final int DEFAULT_TIMEOUT_MS = 15_000;
-    /** With fewer shards, the others are no majority that could replace a silent primary. */
-    static final int SHARDS_FOR_ELECTIONS = 3;
+    /** With fewer shards, the other owners are no majority that could replace a silent primary. */
+    private static final int SHARDS_FOR_ELECTIONS = 3;
 
     /** So long that no node counts as failed because the machine of the test is busy. */
     private static final int CALM_TIMEOUT_MS = 60_000;
@@ -39,6 +42,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
             List.of("--active-defrag-ignore-bytes", "1", "1", "4mb"),
             List.of("--active-defrag-max-scan-fields", "10", "1000"));
     private static final List<Integer> SHARDS = List.of(1, 2, 3, 3, 3, 3, 3, 4, 5);
+    private static final List<Integer> SHARDS_WITH_NAMED_VOTERS = List.of(1, 1, 1, 2, 2, 2, 3, 4);
     private static final int MANY_SHARDS = 30;
     /** A replica hides what the disk of its primary has lost. */
     private static final List<Integer> REPLICAS = List.of(0, 1, 1, 1, 2, 2);
@@ -53,17 +57,18 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_SHORT_TIMEOUT = 3;
     private static final int PLAYS_PER_OPENING = 4;
+    private static final int NAMED_PLAYS_PER_WITNESS = 4;
 
     /** The conditions of all plays in real time. */
     static Conditions usual(Course course, List<Step> steps) {
-        return new Conditions(course, SHARDS_FOR_ELECTIONS, 1, course.isPlanned() ? CALM_TIMEOUT_MS : USUAL_TIMEOUT_MS, List.of(), 0,
-                course.isPlanned() ? null : steps.getFirst());
+        return new Conditions(course, usualVoting(course), SHARDS_FOR_ELECTIONS, 1,
+                course.isPlanned() ? CALM_TIMEOUT_MS : USUAL_TIMEOUT_MS, List.of(), 0, course.isPlanned() ? null : steps.getFirst());
     }
 
     /** So many primaries that each asks only some voters for promises. The play begins with an election. */
     static Conditions ofManyPrimaries(List<Step> steps) {
-        return new Conditions(
-                Course.WITH_FILES, MANY_SHARDS, 1, USUAL_TIMEOUT_MS, List.of(EXCLUSION, "yes"), RESTS_MS.getLast(), steps.getFirst());
+        return new Conditions(Course.WITH_FILES, usualVoting(Course.WITH_FILES), MANY_SHARDS, 1, USUAL_TIMEOUT_MS,
+                List.of(EXCLUSION, "yes"), RESTS_MS.getLast(), steps.getFirst());
     }
 
     static Conditions random(Course course, List<Step> steps, List<Feature> features, RandomGenerator random) {
@@ -86,13 +91,34 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         if (course == Course.WITH_FILES && random.nextInt(PLAYS_PER_EXCLUSION) == 0) {
             directives.addAll(List.of(EXCLUSION, "yes"));
         }
-        int shards = any(SHARDS, random);
+        Voting voting = voting(course, random);
+        int shards = switch (voting) {
+            case OWNERS -> any(SHARDS, random);
+            case NAMED -> any(SHARDS_WITH_NAMED_VOTERS, random);
+            case WITNESS -> 1;
+        };
         int fewest = course.reliesOnMemory() || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
         int replicasEach = Math.clamp(any(REPLICAS, random), fewest, NODES_MAX / shards - 1);
-        boolean opens = !course.isPlanned() && shards >= SHARDS_FOR_ELECTIONS && replicasEach > 0 && random.nextInt(PLAYS_PER_OPENING) == 0;
+        if (voting != Voting.OWNERS && shards < SHARDS_FOR_ELECTIONS) {
+            replicasEach = voting == Voting.NAMED && shards == 1 ? 2 : 1;
+        }
+        boolean elects = replicasEach > 0 && (voting != Voting.OWNERS || shards >= SHARDS_FOR_ELECTIONS);
+        boolean opens = !course.isPlanned() && elects && random.nextInt(PLAYS_PER_OPENING) == 0;
         int nodeTimeoutMs = plain ? DEFAULT_TIMEOUT_MS : course.isPlanned() ? CALM_TIMEOUT_MS : any(TIMEOUTS_MS, random);
-        return new Conditions(course, shards, replicasEach, nodeTimeoutMs, directives, any(RESTS_MS, random),
+        return new Conditions(course, voting, shards, replicasEach, nodeTimeoutMs, directives, any(RESTS_MS, random),
                 opens ? steps.getFirst() : null);
+    }
+
+    private static Voting voting(Course course, RandomGenerator random) {
+        boolean named = VoterChanges.areNamed(random.nextBoolean());
+        // without a quorum, clients WAIT for all other nodes, and cannot tell a witness from a replica that is late
+        boolean witness = random.nextInt(NAMED_PLAYS_PER_WITNESS) == 0 && course.hasQuorum();
+        return !named ? Voting.OWNERS : witness ? Voting.WITNESS : Voting.NAMED;
+    }
+
+    /** The last release cannot count named voters. */
+    private static Voting usualVoting(Course course) {
+        return VoterChanges.areNamed(false) && course != Course.WITH_LAST_RELEASE ? Voting.NAMED : Voting.OWNERS;
     }
 
     boolean excludesReplicas() {

@@ -131,6 +131,7 @@ final class Director {
             case REWRITE -> ask(port, "BGREWRITEAOF");
             case BGSAVE -> ask(port, "BGSAVE");
             case FAILOVER -> ask(port, "CLUSTER", "FAILOVER");
+            case VOTERS -> new VoterChanges(cluster).any(port);
             case MOVE_SLOTS -> moves.some(port, cluster.usedSlot(step), false);
             case MOVE_SLOTS_THERE_AND_BACK -> moves.some(port, cluster.usedSlot(step), true);
             default -> throw new IllegalArgumentException(step.kind() + " is no step of a cluster");
@@ -219,7 +220,7 @@ final class Director {
     /** Kills the node as soon as each write is also on another one. Does nothing if that takes too long. */
     private void restartInStep(int port) {
         silences.withoutReplacements(() -> {
-            if (cluster.await(PlayCluster.WAIT_SECONDS, () -> cluster.health().isReplicated())) {
+            if (cluster.await(PlayCluster.WAIT_SECONDS, () -> cluster.healthOfShards().isReplicated())) {
                 restart(port, false);
             }
         });

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * A simulated cluster with the strongest promises: a write quorum, linearizable reads and {@code appendfsync always}. It may lose an
- * acknowledged write only with two disks. It begins with three primaries, and a test adds the nodes that it needs.
+ * acknowledged write only with two disks. It begins with up to three primaries, and a test adds the nodes that it needs.
  */
 final class DurableCluster implements AutoCloseable {
 
@@ -33,6 +33,7 @@ final class DurableCluster implements AutoCloseable {
     private static final int ELECTION_MS = 1000;
 
     final DurableNode p1;
+    /** Null in a cluster with fewer shards, as is {@link #p3}. */
     final DurableNode p2;
     final DurableNode p3;
 
@@ -41,34 +42,38 @@ final class DurableCluster implements AutoCloseable {
     private final List<DurableNode> members = new ArrayList<>();
 
     DurableCluster(int nodeTimeoutMs, String... further) {
+        this(SHARDS, nodeTimeoutMs, further);
+    }
+
+    DurableCluster(int shards, int nodeTimeoutMs, String... further) {
         directives = Stream.concat(Stream.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
                 "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
                 "--repl-backlog-size", "16kb", "--enable-debug-command", "yes", "--logfile", "log"), Stream.of(further)).toList();
-        p1 = newPrimary(0);
-        p2 = newPrimary(1);
-        p3 = newPrimary(2);
+        p1 = newPrimary(0, shards);
+        p2 = shards > 1 ? newPrimary(1, shards) : null;
+        p3 = shards > 2 ? newPrimary(2, shards) : null;
     }
 
-    private DurableNode newPrimary(int index) {
+    private DurableNode newPrimary(int index, int shards) {
         DurableNode node = newNode("P" + (index + 1));
         assertThat(node.ask("CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(index + 1))).isEqualTo("OK");
-        assertThat(node.ask("CLUSTER", "ADDSLOTSRANGE", Integer.toString(Slot.COUNT * index / SHARDS),
-                Integer.toString(Slot.COUNT * (index + 1) / SHARDS - 1))).isEqualTo("OK");
+        assertThat(node.ask("CLUSTER", "ADDSLOTSRANGE", Integer.toString(Slot.COUNT * index / shards),
+                Integer.toString(Slot.COUNT * (index + 1) / shards - 1))).isEqualTo("OK");
         join(node);
         return node;
     }
 
     /** Starts a node that is no member yet. */
-    DurableNode newNode(String name) {
-        DurableNode node = new DurableNode(name, directives);
+    DurableNode newNode(String name, String... own) {
+        DurableNode node = new DurableNode(name, Stream.concat(directives.stream(), Stream.of(own)).toList());
         Simulation.note(name + " has the port " + node.port() + " and the ID " + node.id().hex());
         all.add(node);
         return node;
     }
 
     /** Adds a primary without slots. */
-    DurableNode newMember(String name) {
-        DurableNode node = newNode(name);
+    DurableNode newMember(String name, String... own) {
+        DurableNode node = newNode(name, own);
         join(node);
         return node;
     }
@@ -94,6 +99,11 @@ final class DurableCluster implements AutoCloseable {
 
     List<DurableNode> running() {
         return members.stream().filter(DurableNode::isRunning).toList();
+    }
+
+    /** The running primary of {@link #SLOT}. */
+    DurableNode owner() {
+        return running().stream().filter(node -> node.view().isMine(SLOT)).findFirst().orElseThrow();
     }
 
     /** Begins to move {@link #SLOT}, and returns as soon as a node logs a text. */
@@ -283,7 +293,7 @@ final class DurableCluster implements AutoCloseable {
         }
     }
 
-    /** Whether all members run, serve, are in sync and agree with each other, and no slot is on its way. */
+    /** Whether all members run, serve, are in sync and agree with each other, and neither a slot nor a vote is on its way. */
     boolean isWhole() {
         return members.stream().allMatch(node -> node.isRunning() && node.isInSync() && isSettled(node.view()))
                 && members.stream().map(node -> layout(node.view())).distinct().count() == 1;
@@ -291,12 +301,14 @@ final class DurableCluster implements AutoCloseable {
 
     private boolean isSettled(ClusterView view) {
         return view.ok() && view.settled() && view.handOvers().none() && view.nodes().size() == members.size()
+                && !view.voters().list().isChanging()
                 && view.nodes().stream().noneMatch(node -> node.is(NodeFlag.HANDSHAKE) || isSuspected(node));
     }
 
     private static List<String> layout(ClusterView view) {
         List<String> facts = new ArrayList<>(view.nodes().stream().map(node -> node.id() + " follows " + node.primary()).sorted().toList());
         view.ranges().forEach(range -> facts.add(range.first() + "-" + range.last() + " " + range.owner().id()));
+        facts.add(view.voters().list().toString());
         return facts;
     }
 

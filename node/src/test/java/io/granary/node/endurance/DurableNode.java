@@ -64,6 +64,11 @@ final class DurableNode extends EmbeddedMachine {
         return ask(words).equals("OK");
     }
 
+    /** Asks this node for these voters, or for the owners of slots if there are none. Returns whether they vote now. */
+    boolean setsVoters(List<DurableNode> voters) {
+        return accepts(VoterChanges.command(voters.stream().map(DurableNode::id).toList()));
+    }
+
     /** Ends the process, and deletes all files but nodes.conf. */
     void loseData() {
         kill();

@@ -7,6 +7,7 @@ import io.granary.gossip.Input;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.Output;
+import io.granary.gossip.VoterList;
 import io.granary.node.simulation.Decision;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
@@ -16,8 +17,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checks the rules of votes and leases at each decision of a simulated node: docs/internals/protocols/lease.md. A broken rule does harm to
@@ -32,6 +35,7 @@ final class GossipWatch {
     /** The latest process of each host. */
     private final Map<String, Process> processes = new TreeMap<>();
     private final Map<Vote, Host> receiversOfVotes = new HashMap<>();
+    private final Map<Long, VoterList> listsByVersion = new HashMap<>();
     /** The slots in the last heartbeat of each primary, and those that it has ever stopped claiming. */
     private final Map<NodeId, SlotSet> claimed = new HashMap<>();
     private final Map<NodeId, SlotSet> abandoned = new HashMap<>();
@@ -111,7 +115,7 @@ final class GossipWatch {
 
         void check(Output output, Decision decision) {
             switch (output) {
-                case Output.Publish(ClusterView next) -> view = next;
+                case Output.Publish(ClusterView next) -> publishes(next);
                 case Output.Save save when save.synced() -> saving.put(save.generation(), save.text());
                 case Output.Send(_, BusMessage message) -> sends(message);
                 case Output.Log(_, String text) -> checkGrant(GRANT.matcher(text));
@@ -121,6 +125,19 @@ final class GossipWatch {
                 case Output.Promote(long epoch) -> checkPromotion(epoch);
                 default -> { }
             }
+        }
+
+        private void publishes(ClusterView next) {
+            view = next;
+            VoterList list = view.voters().list();
+            require(listsByVersion.computeIfAbsent(list.version(), _ -> list).equals(list), "has a second list of voters in one version");
+        }
+
+        /** Whether this node and some others are a majority of each named list. */
+        private boolean hasNamedMajority(Predicate<NodeId> others) {
+            VoterList list = view.voters().list();
+            return Stream.of(list.voters(), list.next()).filter(ids -> ids != null && !ids.isEmpty())
+                    .allMatch(ids -> ids.stream().filter(others.or(view.myself().id()::equals)).count() > ids.size() / 2);
         }
 
         private void sends(BusMessage message) {
@@ -159,7 +176,9 @@ final class GossipWatch {
             leaseEndNanos = 0;
             if (untilMs > decision.nowMs() && ownsSlots()) {
                 long pledges = 1 + pledgedMs.values().stream().filter(endMs -> endMs >= untilMs).count();
-                require(pledges > view.size() / 2, "has a lease from only " + pledges + " of " + view.size() + " primaries");
+                require(view.voters().list().isNamed() || pledges > view.size() / 2,
+                        "has a lease from only " + pledges + " of " + view.size() + " primaries");
+                require(hasNamedMajority(id -> pledgedMs.getOrDefault(id, 0L) >= untilMs), "has a lease from too few named voters");
                 leaseEndNanos = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : decision.nanosAt(untilMs - ROUNDING_MS);
             }
         }
@@ -176,6 +195,7 @@ final class GossipWatch {
             if (request == null || request.currentEpoch() != epoch) {
                 return;
             }
+            require(hasNamedMajority(id -> receiversOfVotes.get(new Vote(id, epoch)) == host), "is elected by too few named voters");
             if (request.spares(request.primary())) {
                 long needed = pausedOffsets.getOrDefault(request.primary(), Long.MAX_VALUE);
                 require(offset >= needed, "takes over at offset " + offset + " from a primary that has paused at " + needed);

@@ -2,6 +2,7 @@ package io.granary.node.endurance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
@@ -25,7 +26,8 @@ class HalfOpenJoinsTest {
 
     @BeforeEach
     void start() {
-        cluster = new PlayCluster(new Conditions(Course.WITH_FILES, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
+        cluster = new PlayCluster(
+                new Conditions(Course.WITH_FILES, Voting.OWNERS, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
         port = NodePorts.next();
         try (Connection operator = Connection.raw(cluster.ports().getLast())) {
             assertThat(operator.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");

@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
@@ -16,13 +17,14 @@ final class LoggedElections {
     private static final Pattern VOTE = Pattern.compile("Failover auth granted to (\\p{XDigit}+).* for epoch (\\d+)");
     private static final Pattern WIN = Pattern.compile("configEpoch set to (\\d+) after successful failover");
 
-    /** The votes that a winner needs; 0 if the number of primaries changes. */
+    /** The votes that a winner needs; 0 if the number of voters changes. {@link GossipWatch} counts named voters. */
     private final int majority;
     private final Map<Long, Host> winners = new HashMap<>();
     private final Map<Long, Set<Host>> voters = new HashMap<>();
 
     LoggedElections(Conditions conditions) {
-        majority = conditions.course().steps().contains(Step.Kind.LEAVE) ? 0 : conditions.shards() / 2 + 1;
+        boolean changes = conditions.voting() != Voting.OWNERS || conditions.course().steps().contains(Step.Kind.LEAVE);
+        majority = changes ? 0 : conditions.shards() / 2 + 1;
     }
 
     /** Returns the first broken rule, or null. */

@@ -46,13 +46,13 @@ record LostMachine(PlayCluster cluster, Silences silences) {
      */
     void untilAllShardsWrite(int primary) {
         List<Shard> shards = cluster.runningViews().filter(view -> !view.ownedBy(view.myself()).isEmpty()).map(this::shardOf).toList();
+        List<Integer> machine = machineOf(primary);
         // A cluster that follows a server takes no writes. A write may exclude a replica whose disk is still full.
-        if (shards.size() < Conditions.SHARDS_FOR_ELECTIONS
+        if (!cluster.hasMajorityWithout(machine)
                 || !shards.stream().allMatch(shard -> shard.ports().size() > 1 && shard.takesWrite(List.of())) || !cluster.isCalm()) {
             forAWhile(primary);
             return;
         }
-        List<Integer> machine = machineOf(primary);
         long seconds = PlayCluster.WAIT_SECONDS + TimeUnit.MILLISECONDS.toSeconds(nodeTimeoutMs());
         cutOff(machine, () -> {
             for (Shard shard : shards) {

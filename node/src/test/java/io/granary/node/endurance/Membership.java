@@ -72,9 +72,10 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
         }
         // the move fails if the heir has too little memory
         if (!primariesWithSlots().contains(port) && cluster.node(port).view().replicasOf(cluster.node(port).id()).isEmpty()) {
-            String id = cluster.node(port).id().hex();
+            NodeId id = cluster.node(port).id();
+            new VoterChanges(cluster).replace(id);
             cluster.end(port, false);
-            remove(port, id);
+            remove(port, id.hex());
         }
     }
 
@@ -86,8 +87,8 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
     /** The machine loses its power and all files. Does nothing if no other node could replace it. */
     private void loseDisk(int port) {
         List<Integer> shard = cluster.shards().ofNode(port);
-        List<Integer> voters = primariesWithSlots();
-        if (shard.size() < 2 || shard.getFirst() == port && (!voters.contains(port) || voters.size() < Conditions.SHARDS_FOR_ELECTIONS)) {
+        if (shard.size() < 2 || shard.getFirst() == port && !primariesWithSlots().contains(port)
+                || !cluster.hasMajorityWithout(List.of(port))) {
             return;
         }
         String id = cluster.node(port).id().hex();
@@ -96,6 +97,7 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
         require("no replica replaces " + port, () -> cluster.runningViews()
                 .allMatch(view -> view.ranges().stream().noneMatch(range -> range.owner().id().hex().equals(id))));
         remove(port, id);
+        new VoterChanges(cluster).replace(new NodeId(id));
     }
 
     /** The node returns under its name, but without its keys. */

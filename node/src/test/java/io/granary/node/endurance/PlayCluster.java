@@ -3,7 +3,10 @@ package io.granary.node.endurance;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.VoterList;
 import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
@@ -60,7 +63,8 @@ final class PlayCluster implements AutoCloseable {
         all.addAll(conditions.course().directives());
         all.addAll(conditions.directives());
         all.addAll(directives);
-        cluster = machines.start(ClusterPlan.of(conditions.shards(), conditions.replicasEach(), all.toArray(String[]::new)));
+        ClusterPlan plan = ClusterPlan.of(conditions.shards(), conditions.replicasEach(), all.toArray(String[]::new));
+        cluster = machines.start(conditions.voting() == Voting.WITNESS ? plan.withWitness() : plan);
         try {
             if (conditions.course() == Course.WITH_LAST_RELEASE) {
                 addReleased(NodePorts.next(), all);
@@ -84,8 +88,11 @@ final class PlayCluster implements AutoCloseable {
         released.add(port);
     }
 
-    /** Makes the node of the last release a replica of the first shard, if the course has one. Returns what is wrong. */
+    /** Names the voters, or adds the node of the last release to the first shard, if the play has these. Returns what is wrong. */
     String complete() {
+        if (conditions.voting() == Voting.NAMED) {
+            new VoterChanges(this).begin();
+        }
         if (released.isEmpty()) {
             return null;
         }
@@ -112,6 +119,12 @@ final class PlayCluster implements AutoCloseable {
 
     Health health() {
         return new Health(members());
+    }
+
+    /** Leaves out the witness, which looks like a primary that has lost its replicas. */
+    Health healthOfShards() {
+        return new Health(members().stream().filter(port -> conditions.voting() != Voting.WITNESS || !port.equals(ports().getLast()))
+                .toList());
     }
 
     /** All nodes, also those that have left. */
@@ -171,7 +184,19 @@ final class PlayCluster implements AutoCloseable {
     /** As {@link Health#isWhole}. Most calls return false, so a check without connections comes first. */
     boolean isWhole() {
         return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(PlayCluster::seemsWell)
-                && health().isWhole();
+                && agreesOnVoters() && health().isWhole();
+    }
+
+    /** Whether all running nodes have the same list of voters, which does not change. */
+    boolean agreesOnVoters() {
+        List<VoterList> lists = runningViews().map(view -> view.voters().list()).distinct().toList();
+        return lists.size() == 1 && !lists.getFirst().isChanging();
+    }
+
+    /** Whether the voters have a majority without these running nodes. */
+    boolean hasMajorityWithout(List<Integer> ports) {
+        List<NodeId> lost = ports.stream().map(port -> node(port).id()).toList();
+        return runningViews().allMatch(view -> view.voters().isMajority(id -> !lost.contains(id)));
     }
 
     private static boolean seemsWell(EmbeddedNode node) {

@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.embedded.ClusterPlan.Voting;
 import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Folders;
@@ -49,7 +50,8 @@ public final class Plays {
         Conditions conditions = Conditions.random(course, steps, chosen, random);
         Simulation.note(conditions.toString());
         Simulation.lower(Stream.of(Threshold.values()).filter(_ -> random.nextBoolean()).toList());
-        requireNone(ClusterStory.play(folder, conditions, chosen, Simulation.steps(steps)));
+        List<Step> all = conditions.voting() == Voting.OWNERS ? steps : Step.withChangesOfVoters(steps, random);
+        requireNone(ClusterStory.play(folder, conditions, chosen, Simulation.steps(all)));
     }
 
     /** Plays the seed of the running simulation with a cluster under the load of production. Seeds in a row take turns with the courses. */

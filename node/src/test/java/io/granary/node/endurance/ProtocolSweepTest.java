@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Whichever nodes fail at whichever moment of a protocol: when they have returned, the cluster heals and has all acknowledged writes. P1 to
- * P3 are the first primaries, R1 and R2 their replicas, and N is a node that comes or goes.
+ * P3 are the first primaries, R1 and R2 their replicas, and N is a node that comes or goes. With an even seed, P1, R1 and P2
+ * are named voters.
  */
 class ProtocolSweepTest {
 
@@ -23,6 +24,9 @@ class ProtocolSweepTest {
         cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, directives);
         p1 = cluster.p1;
         r1 = cluster.newReplica("R1", p1);
+        if (VoterChanges.areNamed(Simulation.seed() % 2 == 0)) {
+            cluster.await("the voters are named", () -> p1.setsVoters(List.of(p1, r1, cluster.p2)));
+        }
     }
 
     @AfterEach

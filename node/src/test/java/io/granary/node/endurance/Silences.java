@@ -96,7 +96,7 @@ final class Silences {
      * what is wrong.
      */
     String replacePrimary(int slot, Silence silence) {
-        if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.health().isReplaceable())) {
+        if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.healthOfShards().isReplaceable())) {
             return "not all replicas may stand for election" + cluster.health().views();
         }
         int before = elections();

@@ -32,6 +32,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
     private static final double SHARE_OF_KILLS_IN_FULL_SYNC = 0.2;
     private static final double PROMOTING_SHARE_OF_FAULTS = 0.25;
     private static final double SHARE_OF_KINDS = 0.6;
+    private static final List<Integer> CHANGES_OF_VOTERS = List.of(0, 2, 6);
 
     /** What happens, and how often compared with the others. */
     enum Kind {
@@ -65,7 +66,9 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         /** The folder of a node is copied, and set back to the copy after some other steps. */
         OLDER_FOLDER(3),
         /** A node loses all files, and an operator adds it as a new node. */
-        LOST_DISK(1);
+        LOST_DISK(1),
+        /** An operator asks for other voters. */
+        VOTERS(1);
 
         /** The steps of a node that is alone. */
         static final Set<Kind> OF_ONE_NODE = EnumSet.range(TURN_OFF, SHUTDOWN);
@@ -74,7 +77,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         private static final Set<Kind> SUDDEN = EnumSet.of(KILL, POWER_LOSS, BLACKOUT, SHORT_SILENCE, RESET);
 
         private static final Set<Kind> OF_OPERATORS =
-                EnumSet.of(REWRITE, BGSAVE, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, JOIN, LEAVE);
+                EnumSet.of(REWRITE, BGSAVE, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, JOIN, LEAVE, VOTERS);
 
         private final int weight;
 
@@ -151,6 +154,15 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
                 random.nextDouble() < SHARE_WITH_ANY_SLOT ? ANY_SLOT : firstSlot + random.nextInt(slots),
                 Moment.random(step.kind, random),
                 step.kind.isFault() && random.nextDouble() < PROMOTING_SHARE_OF_FAULTS)).toList();
+    }
+
+    /** Puts changes of the voters between the steps of most sequences. */
+    static List<Step> withChangesOfVoters(List<Step> steps, RandomGenerator random) {
+        List<Step> all = new ArrayList<>(steps);
+        for (Step change : sequence(random, Set.of(Kind.VOTERS), CHANGES_OF_VOTERS.get(random.nextInt(CHANGES_OF_VOTERS.size())))) {
+            all.add(random.nextInt(all.size()), change);
+        }
+        return all;
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -67,7 +68,7 @@ final class Sweep {
     }
 
     void play() throws IOException {
-        List.of(cluster.p1, cluster.p2, cluster.p3).forEach(node -> node.disk().syncMs(SYNC_MS_OF_PRIMARIES));
+        Stream.of(cluster.p1, cluster.p2, cluster.p3).filter(Objects::nonNull).forEach(node -> node.disk().syncMs(SYNC_MS_OF_PRIMARIES));
         writers.burst(2);
         cause.run();
         ProtocolMoments moments = new ProtocolMoments(

@@ -32,10 +32,12 @@ record Play(String testClass, String method, long seed, List<Integer> steps, Str
 
     /** Where the files of a failure are, and the command that repeats it. Each option begins with a space. */
     String directions(String options) {
+        String voters = System.getProperty("granary.voters");
+        String all = voters == null ? options : options + " -Dgranary.voters=" + voters;
         return """
                 log of all nodes, and files: %s
                 to play it again: TEST_OPTS='-Dgranary.seed=%d -Dgranary.seeds=1%s' tools/test '%s'"""
-                .formatted(Path.of(folder()).toAbsolutePath(), seed, options, test());
+                .formatted(Path.of(folder()).toAbsolutePath(), seed, all, test());
     }
 
     @Override
