@@ -11,7 +11,7 @@
  * An election and an exclusion are one step each, because exclusion.pml and voters.pml have the voters. The model leaves out the offsets of
  * different histories, and quorums that need only some of the counted replicas.
  *
- * Each of these macros brings back a rule of release 0.3, and the checker must then find a loss.
+ * Each of these macros weakens a rule, and the checker must then find a loss.
  * The Java test below a macro fails if the Java code gets the same change.
  *   REFUSAL_EXCLUDES    a primary goes on without a replica that refuses, and asks no voter
  *                       RefusedConnectionsTest#aPrimaryThatAllRejectAcknowledgesNoWriteAlone
@@ -23,6 +23,8 @@
  *                       OlderFolderTest#aPrimaryFromASnapshotWaitsForItsAbsentReplica
  *   MEMORY_COUNTS       a write counts before it is on the disk of a replica
  *                       QuorumOnDiskTest#aReplyWaitsForTheDiskOfTheReplicaAndNoLonger
+ *   ANY_STANDS_IN       a replica that does not count replaces a primary that waits for a dead node
+ *                       TwoOfThreeTest#anExcludedReplicaDoesNotStandIn
  */
 
 #define ALL        7
@@ -107,10 +109,16 @@ inline replica(n) {
 #endif
 
     /* it replaces a primary that seems to have failed, or one that has started again with less data */
-    :: d_step { IN(inStep, n) -> elect(n) }
+    :: d_step { IN(inStep, n) && !(awaited && NO_MORE(n, primary)) -> elect(n) }
     :: d_step { n != primary && awaited && NO_MORE(primary, n) && NO_MORE(SIBLING(n), n) -> elect(n) }
 #ifdef CANDIDATE_GIVES_UP
     :: d_step { n != primary && awaited && NO_MORE(primary, n) && IN(refusing, SIBLING(n)) -> elect(n) }
+#endif
+
+    /* it stands in for a primary that has started again, and would wait for a sibling that seems dead; that primary may have more */
+    :: d_step { IN(inStep, n) && awaited && !REACHES(n, SIBLING(n)) -> elect(n) }
+#ifdef ANY_STANDS_IN
+    :: d_step { n != primary && awaited && NO_MORE(primary, n) && !REACHES(n, SIBLING(n)) -> elect(n) }
 #endif
     fi
 }

@@ -56,6 +56,18 @@ final class Completeness {
                 : "My master may have excluded me (cluster-write-quorum)" + LOSS;
     }
 
+    /** Whether the primary is back and keeps its place: this replica has no more data, and is no {@link StandIn}. */
+    boolean yieldsTo(Node primary) {
+        return primary.isBackWithNoLessThan(state.myself.offset)
+                && !(StandIn.isPermitted(state, state.myself, primary) && reachesEnough(counted(primary)));
+    }
+
+    private boolean reachesEnough(@Nullable CountedReplicas counted) {
+        return counted != null && counted.nodes().contains(state.myself.id)
+                && 1 + state.nodes().stream().filter(node -> isCounted(node, counted) && !node.isFailing() && isNotAhead(node)).count()
+                        >= counted.neededToLead();
+    }
+
     /** A primary that has taken another epoch since it said so has served again, perhaps without this replica. */
     private static boolean hasLostData(Node primary) {
         return primary.behind && primary.behindEpoch == primary.configEpoch;
@@ -119,7 +131,8 @@ final class Completeness {
             askedMs = state.nowMs;
             compared.forEach(this::ask);
         }
-        return hasLostData(primary) && compared.stream().allMatch(node -> answered.contains(node) && hasNoMore(node));
+        return hasLostData(primary) && hasNoMore(primary)
+                && compared.stream().allMatch(node -> answered.contains(node) && hasNoMore(node));
     }
 
     private boolean isAheadOfEnough(CountedReplicas counted) {

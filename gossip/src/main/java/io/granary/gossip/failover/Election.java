@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>WHEN THE DATA IS TOO OLD. A replica does not stand if it has heard nothing from its primary for longer than
  * cluster-replica-validity-factor node timeouts, or has never completed a sync. It does not stand either if its primary is
- * back after a crash with no less data than the replica has (see {@link StepDown}).
+ * back after a crash with no less data than the replica has (see {@link StepDown}), except as a {@link StandIn}.
  */
 public final class Election {
 
@@ -171,8 +171,7 @@ public final class Election {
     /** Why this replica has not replaced its failed primary; empty if its primary has not failed, or leads again by itself. */
     public String hindrance() {
         Node primary = state.myself.primary;
-        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0
-                || primary.isBackWithNoLessThan(state.myself.offset)) {
+        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || completeness.yieldsTo(primary)) {
             return "";
         }
         if (!isWanted(primary)) {
@@ -190,8 +189,7 @@ public final class Election {
             return false;
         }
         return isOrdered()
-                || primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover()
-                        && !primary.isBackWithNoLessThan(state.myself.offset);
+                || primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !completeness.yieldsTo(primary);
     }
 
     private boolean isOrdered() {

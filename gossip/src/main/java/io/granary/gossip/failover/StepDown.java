@@ -46,6 +46,7 @@ import java.util.Set;
  * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a
  * write quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an
  * operator can decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
+ * During such a wait, a replica without more data may take over after all: see {@link StandIn}.
  */
 public final class StepDown {
 

@@ -327,7 +327,7 @@ public final class Votes {
         if (!failed && !ordered) {
             return "its master is up";
         }
-        if (primary.isBackWithNoLessThan(request.offset()) && !ordered) {
+        if (primary.isBackWithNoLessThan(request.offset()) && !ordered && !StandIn.isPermitted(state, candidate, primary)) {
             return "its master is back, and has no less data";
         }
         // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs

@@ -5,6 +5,7 @@ import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.Pledges;
+import io.granary.gossip.failover.StandIn;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.GossipSection;
 import io.granary.gossip.state.Link;
@@ -122,13 +123,13 @@ public final class FailureDetector {
     }
 
     /**
-     * A node has sent a message that is newer than all before. If it is a primary that has lost data and a replica has more,
-     * this node treats it as failing. If a healthy node is still marked as PFAIL or FAIL, this node pings it, since only the
-     * answer to a ping removes the mark.
+     * A node has sent a message that is newer than all before. If it is a primary that has lost data and a replica has more
+     * or may stand in, this node treats it as failing. If a healthy node is still marked as PFAIL or FAIL, this node pings it, since
+     * only the answer to a ping removes the mark.
      */
     public void heard(Node node) {
         if (node.behind) {
-            if (node.ownsSlots() && hasReplicaWithMore(node)) {
+            if (node.ownsSlots() && (hasReplicaWithMore(node) || hasStandIn(node))) {
                 if (node.isFailing()) {
                     failIfAgreed(node);
                 } else {
@@ -147,6 +148,11 @@ public final class FailureDetector {
     private boolean hasReplicaWithMore(Node primary) {
         return state.nodes().stream()
                 .anyMatch(node -> node.primary == primary && !node.isFailing() && node.hasMoreThan(primary));
+    }
+
+    private boolean hasStandIn(Node primary) {
+        return state.nodes().stream()
+                .anyMatch(node -> node.primary == primary && !node.isFailing() && StandIn.isPermitted(state, node, primary));
     }
 
     /** To be called after every input: suspects nodes that have refused connections, and reports what has changed. */

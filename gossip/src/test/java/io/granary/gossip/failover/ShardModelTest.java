@@ -23,7 +23,8 @@ final class ShardModelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"REFUSAL_EXCLUDES", "PRIMARY_GIVES_UP", "CANDIDATE_GIVES_UP", "FILES_ARE_TRUSTED", "MEMORY_COUNTS"})
+    @ValueSource(strings = {"REFUSAL_EXCLUDES", "PRIMARY_GIVES_UP", "CANDIDATE_GIVES_UP", "FILES_ARE_TRUSTED", "MEMORY_COUNTS",
+        "ANY_STANDS_IN"})
     void eachRuleIsNeeded(String dropped) throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireViolationWith(dropped);
     }
