@@ -21,6 +21,7 @@ class MemoryLimitTest {
     private static final long MB = 1 << 20;
     private static final int VALUE_BYTES = 16_000;
     private static final String WRITTEN = "OK";
+    private static final String BEYOND_LIMIT = "OOM the request needs more memory";
     private static final String REFUSED = "OOM command not allowed when used memory > 'memory-limit'.";
 
     private int keys;
@@ -87,6 +88,34 @@ class MemoryLimitTest {
         try (TestNode after = node("20mb", "--dir", folder.toString()); Connection client = after.connect()) {
             await().until(() -> client.cli("PROBLEMS").contains("its memory is full"));
             assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(keys));
+        }
+    }
+
+    @Simulated
+    void aResultThatDoesNotFitIsRefusedAndLeavesNothing() {
+        try (TestNode node = node("0"); Connection client = node.connect()) {
+            for (int i = 0; i < 200; i++) {
+                client.ask("SADD", "set", i + "x".repeat(VALUE_BYTES));
+                client.ask("GEOADD", "places", "0", "0", i + "x".repeat(VALUE_BYTES));
+            }
+            client.ask("SETRANGE", "bits", Long.toString(2 * MB), "x");
+            long dataBytes = info(client, "mem_budget_data");
+            client.configure("memory-limit", Long.toString(info(client, "memory_limit_used") + 3 * MB));
+            List<String> requests = List.of("SUNIONSTORE result set", "SINTERSTORE result set set", "ZUNIONSTORE result 1 set",
+                    "ZRANGESTORE result places 0 -1", "SORT set ALPHA LIMIT 0 1", "GEORADIUS places 0 0 1 km", "BITOP NOT result bits");
+            assertThat(requests).allSatisfy(request -> assertThat(client.cli(request.split(" "))).contains(BEYOND_LIMIT));
+            assertThat(info(client, "mem_budget_data")).isLessThan(dataBytes + MB / 8);
+            client.configure("memory-limit", "64mb");
+            assertThat(requests).allSatisfy(request -> assertThat(client.cli(request.split(" "))).doesNotContain("(error)"));
+        }
+    }
+
+    @Simulated
+    void aScriptCannotWriteBeyondTheLimit() {
+        try (TestNode node = node("0"); Connection client = node.connect()) {
+            String script = "for i = 1, 2000 do redis.call('SET', i, ARGV[1]) end";
+            assertThat(client.cli("EVAL", script, "0", "x".repeat(VALUE_BYTES))).contains(BEYOND_LIMIT);
+            assertThat(info(client, "memory_limit_used")).isLessThan(16 * MB);
         }
     }
 

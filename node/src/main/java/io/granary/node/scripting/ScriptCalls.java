@@ -14,6 +14,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBuf;
 import java.util.BitSet;
@@ -63,6 +64,8 @@ final class ScriptCalls {
     private final BitSet undeclared = new BitSet();
     private int database;
     private boolean wrote;
+    /** What the script has added to the data; null before its first addition. */
+    private @Nullable GrowingResult added;
     /**
      * The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two
      * writes.
@@ -120,6 +123,7 @@ final class ScriptCalls {
         slot = newFlags.anySlot() ? Router.NO_KEYS : declared;
         undeclared.clear();
         wrote = false;
+        added = null;
         view = null;
         database = caller.database();
         script.effects().copying(true);
@@ -224,6 +228,12 @@ final class ScriptCalls {
         CommandException forOwner = caller instanceof ClientSession session ? session.refusalAtReplica(command) : null;
         if (forOwner != null) {
             throw forOwner;
+        }
+        if (command.is(CommandFlag.DENYOOM)) {
+            if (added == null) {
+                added = script.recording() ? GrowingResult.inBuffer(script) : GrowingResult.inPlace(script);
+            }
+            added.add(request.extent());
         }
     }
 

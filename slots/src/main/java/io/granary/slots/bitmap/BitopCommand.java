@@ -134,6 +134,7 @@ public final class BitopCommand {
 
     /** Computes the result outside of the keyspace, because the target may be one of the sources. */
     private static void store(SlotCall call, BitOperation operation, Bits[] sources, long length) {
+        call.requireMemory(2 * length);
         SlotStore workbench = call.workbench();
         MemorySegment none = call.scratch(1);
         int kind = Encoding.RAW.kind(ValueType.STRING);

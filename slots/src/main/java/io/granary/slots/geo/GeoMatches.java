@@ -1,5 +1,7 @@
 package io.granary.slots.geo;
 
+import io.granary.slots.command.GrowingResult;
+import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
@@ -19,9 +21,15 @@ final class GeoMatches implements AutoCloseable {
     private final NativeBytes bytes = new NativeBytes();
     private final ListpackBuilder matches = new ListpackBuilder(bytes);
     private final PackedElement member = new PackedElement();
+    private final GrowingResult growth;
     private MemorySegment places = MemorySegment.NULL;
 
+    GeoMatches(SlotCall call) {
+        growth = GrowingResult.inBuffer(call);
+    }
+
     void add(PackedElement found, double score, long expiryMs, double meters) {
+        growth.add(2L * Double.BYTES + found.length());
         matches.add(Double.doubleToRawLongBits(meters));
         matches.add(Double.doubleToRawLongBits(score));
         matches.add(expiryMs);

@@ -98,7 +98,7 @@ public final class GeoSearchCommands {
 
     private static void search(SlotCall call, Form form) {
         GeoQuery query = new GeoQuery(call, form);
-        try (GeoMatches matches = new GeoMatches()) {
+        try (GeoMatches matches = new GeoMatches(call)) {
             if (query.source != null) {
                 find(query, query.source, matches);
             }

@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.KeyOption;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
@@ -42,6 +43,7 @@ final class SortQuery implements AutoCloseable {
     private final SlotCall call;
     private final List<SortPattern> gets = new ArrayList<>();
     private final SortedElements elements = new SortedElements();
+    private final GrowingResult growth;
 
     private @Nullable SortPattern by;
     /** Whether the elements keep their order, because BY names the same key for all of them. */
@@ -61,6 +63,7 @@ final class SortQuery implements AutoCloseable {
 
     SortQuery(SlotCall call, boolean mayStore) {
         this.call = call;
+        growth = GrowingResult.inBuffer(call);
         storeArg = mayStore ? storeArg(call.request()) : 0;
         try {
             int next = OPTIONS;
@@ -236,6 +239,7 @@ final class SortQuery implements AutoCloseable {
     }
 
     private void add(PackedElement element) {
+        growth.add(element.length());
         if (keepsOrder) {
             elements.add(element);
             return;
@@ -243,6 +247,7 @@ final class SortQuery implements AutoCloseable {
         boolean weighted = by == null || by.find(element);
         PackedElement weight = by == null ? element : by.value();
         if (alphabetic && weighted) {
+            growth.add(weight.length());
             elements.add(element, weight);
         } else if (alphabetic) {
             elements.add(element);
@@ -291,6 +296,7 @@ final class SortQuery implements AutoCloseable {
                 if (value == null) {
                     builder.add(list.segment(), 0, 0);
                 } else {
+                    growth.add(value.length());
                     builder.add(value.bytes(), value.offset(), value.length());
                 }
             });

@@ -1,6 +1,7 @@
 package io.granary.slots.set;
 
 import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -18,12 +19,14 @@ final class SetResult implements AutoCloseable {
     private final CollectionLimits limits;
     private final SlotStore workbench;
     private final SetValue set;
+    private final GrowingResult growth;
 
     /** @param encoding the encoding with which Redis begins this result; it affects the final encoding */
     SetResult(SlotCall call, Encoding encoding) {
         this.call = call;
         limits = call.settings().limits();
         workbench = call.workbench();
+        growth = GrowingResult.inPlace(call);
         MemorySegment empty = call.scratch(Long.BYTES);
         int length = SetValue.writeEmpty(empty, encoding);
         long record = workbench.insert(
@@ -32,6 +35,7 @@ final class SetResult implements AutoCloseable {
     }
 
     void add(PackedElement member) {
+        growth.add(member.length());
         set.add(member, limits);
     }
 
@@ -49,6 +53,7 @@ final class SetResult implements AutoCloseable {
     void addAll(SetValue source) {
         boolean first = size() == 0;
         if (first && canCopy(source)) {
+            growth.add(call.store().memoryUsage(source.record()));
             set.copy(source);
             return;
         }
@@ -58,6 +63,7 @@ final class SetResult implements AutoCloseable {
     }
 
     private void add(PackedElement member, boolean isNew, long expiryMs) {
+        growth.add(member.length());
         set.add(member.bytes(), member.offset(), member.length(), isNew, limits);
         if (expiryMs != ExpiringMembers.NO_EXPIRY) {
             set.find(member.bytes(), member.offset(), member.length());

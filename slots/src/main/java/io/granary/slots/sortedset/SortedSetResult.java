@@ -3,6 +3,7 @@ package io.granary.slots.sortedset;
 import io.granary.resp.DoubleText;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
@@ -28,6 +29,7 @@ public final class SortedSetResult implements AutoCloseable {
 
     private final SlotCall call;
     private final SlotStore workbench;
+    private final GrowingResult growth;
     private SortedSetValue set;
     private int longest;
     private boolean signedZero;
@@ -39,6 +41,7 @@ public final class SortedSetResult implements AutoCloseable {
     public SortedSetResult(SlotCall call) {
         this.call = call;
         workbench = call.workbench();
+        growth = GrowingResult.inPlace(call);
         MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
         Listpack.writeEmpty(empty, 0);
         set = newSet(0, empty, Encoding.SKIPLIST.kind(ValueType.SORTED_SET));
@@ -57,6 +60,7 @@ public final class SortedSetResult implements AutoCloseable {
     }
 
     private void put(boolean present, PackedElement member, double score, long expiryMs) {
+        growth.add(member.length());
         longest = Math.max(longest, member.length());
         signedZero |= Double.compare(score, -0.0) == 0;
         packedBytes += present ? 0 : 4 + (member.isInteger() ? 0 : member.length());
