@@ -60,16 +60,21 @@ final class TestHosts implements AutoCloseable {
     }
 
     /** Starts a program, which ends with the hosts. */
-    void start(int host, List<String> command, Path output) throws IOException {
+    Process start(int host, List<String> command, Path output) throws IOException {
         List<String> words = new ArrayList<>(List.of(ip, "netns", "exec", prefix + host));
         words.addAll(command);
         processes.add(new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(output.toFile()).start());
+        return processes.getLast();
     }
 
-    /** The firewall of a host turns away all others, and theirs turn it away. */
+    /**
+     * The firewall of a host turns away all others, and then theirs turn it away. In another order, a primary on that host would begin to
+     * exclude one replica, and be lost in the middle of it: see the limits in docs/internals/protocols/exclusion.md.
+     */
     void cutOff(int lost, Cut cut) throws IOException {
-        for (int host = 0; host < count; host++) {
-            nft(host, "add rule ip faults wall " + (host == lost ? "iifname eth0" : "ip saddr " + address(lost)) + " " + cut.rule);
+        nft(lost, "add rule ip faults wall iifname eth0 " + cut.rule);
+        for (int other = 1; other < count; other++) {
+            nft((lost + other) % count, "add rule ip faults wall ip saddr " + address(lost) + " " + cut.rule);
         }
     }
 
