@@ -89,7 +89,8 @@ class LoopRemovalsTest {
     @ParameterizedTest
     @ValueSource(strings = {"SET k# $", "APPEND k $", "MSET {k}# $", "SADD k #$"})
     void aPipelineIsRefusedAtTheLimit(String request) throws Exception {
-        configure("maxmemory", "200000");
+        // with a limit for the node, the buffer of the pipeline does not count towards maxmemory
+        configure("maxmemory", "200000", "memory-limit", "1gb");
         assertThat(send(request, KEYS)).contains("-OOM");
         assertThat(loop.keyspace.usedMemory()).isBetween(150_000L, request.startsWith("APPEND") ? 330_000L : 210_000L);
     }
