@@ -113,8 +113,8 @@ class MemoryLimitTest {
     @Simulated
     void aScriptCannotWriteBeyondTheLimit() {
         try (TestNode node = node("0"); Connection client = node.connect()) {
-            String script = "for i = 1, 2000 do redis.call('SET', i, ARGV[1]) end";
-            assertThat(client.cli("EVAL", script, "0", "x".repeat(VALUE_BYTES))).contains(BEYOND_LIMIT);
+            String script = "for i = 1, 2000 do redis.call('SETRANGE', i, 16000, 'x') end";
+            assertThat(client.cli("EVAL", script, "0")).contains(BEYOND_LIMIT);
             assertThat(info(client, "memory_limit_used")).isLessThan(16 * MB);
         }
     }

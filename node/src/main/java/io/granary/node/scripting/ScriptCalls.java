@@ -16,6 +16,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.GrowingResult;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
 import io.netty.buffer.ByteBuf;
 import java.util.BitSet;
 import java.util.function.Consumer;
@@ -66,6 +67,7 @@ final class ScriptCalls {
     private boolean wrote;
     /** What the script has added to the data; null before its first addition. */
     private @Nullable GrowingResult added;
+    private long grownBytes;
     /**
      * The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two
      * writes.
@@ -124,6 +126,7 @@ final class ScriptCalls {
         undeclared.clear();
         wrote = false;
         added = null;
+        grownBytes = 0;
         view = null;
         database = caller.database();
         script.effects().copying(true);
@@ -183,15 +186,36 @@ final class ScriptCalls {
      */
     void run(Request request, Consumer<ByteBuf> reply) {
         Command<NodeCall> command = services.table().find(request);
+        boolean mayAdd = command != null && command.is(CommandFlag.DENYOOM) && services.condition().budget().isLimited();
         try {
             requireAllowed(command, request);
             lockKeys(command, request);
+            if (mayAdd) {
+                requireMemory(request);
+            }
         } catch (CommandException refusal) {
             execution.refused(command, refusal);
             throw refusal;
         }
         wrote |= command.is(CommandFlag.WRITE);
+        long before = mayAdd ? slotBytes() : 0;
         execution.run(caller, command, request, reply);
+        if (mayAdd) {
+            grownBytes = Math.max(0, slotBytes() - before);
+        }
+    }
+
+    /** Keeps the writes of a script within the memory limit. A write announces what the one before it has added. */
+    private void requireMemory(Request request) {
+        if (added == null) {
+            added = script.recording() ? GrowingResult.inBuffer(script) : GrowingResult.inPlace(script);
+        }
+        added.add(Math.max(grownBytes, script.recording() ? request.extent() : 0));
+    }
+
+    private long slotBytes() {
+        SlotStore store = keyspace.storeIfPresent(caller.database(), slot >= 0 ? slot : keyspace.numbers().homeSlot(caller.database()));
+        return store == null ? 0 : store.bytes();
     }
 
     /**
@@ -228,12 +252,6 @@ final class ScriptCalls {
         CommandException forOwner = caller instanceof ClientSession session ? session.refusalAtReplica(command) : null;
         if (forOwner != null) {
             throw forOwner;
-        }
-        if (command.is(CommandFlag.DENYOOM)) {
-            if (added == null) {
-                added = script.recording() ? GrowingResult.inBuffer(script) : GrowingResult.inPlace(script);
-            }
-            added.add(request.extent());
         }
     }
 

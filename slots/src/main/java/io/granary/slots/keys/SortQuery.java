@@ -293,10 +293,10 @@ final class SortQuery implements AutoCloseable {
         try (NativeBytes list = new NativeBytes()) {
             ListpackBuilder builder = new ListpackBuilder(list);
             forEachResult(first, end, value -> {
+                growth.add(value == null ? 0 : value.length());
                 if (value == null) {
                     builder.add(list.segment(), 0, 0);
                 } else {
-                    growth.add(value.length());
                     builder.add(value.bytes(), value.offset(), value.length());
                 }
             });

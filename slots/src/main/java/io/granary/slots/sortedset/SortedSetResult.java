@@ -142,6 +142,9 @@ public final class SortedSetResult implements AutoCloseable {
     /** As {@link #store(String)}, for the key in another argument. */
     public void store(int keyArg, String event) {
         long size = set.size();
+        if (repeatsMembers) {
+            GrowingResult.inBuffer(call).add(packedBytes + size * Double.BYTES);
+        }
         CollectionLimits limits = call.settings().limits();
         boolean listpack = size > 0 && size <= limits.sortedSetEntries() && longest <= limits.sortedSetValueBytes();
         // zeros lose their sign only while the set is packed
