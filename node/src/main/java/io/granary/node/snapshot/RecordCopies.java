@@ -39,7 +39,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
 
     static final String NO_MEMORY = "no memory is left for what writers change while the snapshot is made";
 
-    /** Nobody tells when old parts of large values pile up, so they are checked at this interval. */
+    /** No event reports that old parts of large values pile up, so they are checked at this interval. */
     private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int WRITTEN_BYTES = 64 * 1024;
     /** A longer string is read where it is stored. */

@@ -179,7 +179,7 @@ final class FormationWorld {
             case Step.Join join -> join(me, join);
             case Step.Follow(String id) ->
                 me.primary = identities.stream().filter(each -> each.id.equals(id)).findFirst().orElseThrow();
-            case Step.NameVoters _ -> throw new AssertionError("nobody has asked for voters");
+            case Step.NameVoters _ -> throw new AssertionError("the test has not asked for voters");
             case Step.Wait _, Step.Done _ -> { }
         }
         return step;
