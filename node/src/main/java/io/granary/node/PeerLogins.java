@@ -52,7 +52,6 @@ final class PeerLogins implements ProblemSource {
     private static final int PAUSE_S_MAX = 60;
     /** An operator who has corrected another node wants to see the problem end. */
     private static final int PAUSE_S_AFTER_REFUSAL = 2;
-    private static final List<String> REFUSALS = List.of("WRONGPASS", "NOAUTH", "NOPERM", "DENIED");
 
     /** What decides on a login, as far as this node knows it. Most clusters have the same on each node. */
     private record Secrets(Login login, @Nullable UserRules rules, @Nullable Certificates certificates) {}
@@ -145,10 +144,10 @@ final class PeerLogins implements ProblemSource {
         }
     }
 
-    /** The link to the primary has a handshake of its own, which tells only the text of a refusal. */
+    /** The link to the primary has a handshake of its own, which the connector does not see. */
     private boolean isLinkRefused() {
         ReplicaFigures link = ReplicaFigures.of(replication);
-        return link != null && !link.linkUp() && REFUSALS.stream().anyMatch(link.downReason()::contains);
+        return link != null && !link.linkUp() && link.refusal().concernsLogin();
     }
 
     private List<Peer> peers() {
@@ -195,7 +194,7 @@ final class PeerLogins implements ProblemSource {
     }
 
     private void answered(Peer peer, NodeConnection.Refusal refusal) {
-        if (REFUSALS.stream().anyMatch(refusal.text()::startsWith)) {
+        if (refusal.kind().concernsLogin()) {
             refused(ProblemCode.NODE_LOGIN, peer, "cannot log in to " + peer.address() + " (" + refusal.text() + ")");
         } else {
             refusals.remove(peer.address());

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
+import io.granary.node.network.PeerRefusal;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
@@ -13,7 +14,6 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
-import io.granary.node.replication.replicas.ForgottenReplicas;
 import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
@@ -62,7 +62,7 @@ final class ReplicationProblems implements ProblemSource {
             String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
             report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
                     .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1)
-                    .fact("forgotten", own.downReason().contains(ForgottenReplicas.REFUSAL) ? 1 : 0));
+                    .fact("forgotten", own.refusal() == PeerRefusal.LATER_WRITES ? 1 : 0));
         }
         replicas.tooSlow().forEach((name, bytes) -> slow(report, name, bytes));
         replicas.links().forEach(link -> small(report, link));

@@ -50,6 +50,10 @@ public final class NodeConnection implements AutoCloseable {
         public String text() {
             return String.valueOf(getMessage());
         }
+
+        public PeerRefusal kind() {
+            return PeerRefusal.of(text());
+        }
     }
 
     /** Collects the replies. The last one is the end of the connection. */

@@ -1,12 +1,19 @@
 package io.granary.node.replication;
 
+import io.granary.node.network.PeerRefusal;
+
 /**
  * The reason why a link to the primary has ended.
  *
  * @param kind decides when and how to connect again
  * @param reason for the log
+ * @param refusal what the last answer of a failed handshake means
  */
-record LinkEnd(Kind kind, String reason) {
+record LinkEnd(Kind kind, String reason, PeerRefusal refusal) {
+
+    LinkEnd(Kind kind, String reason) {
+        this(kind, reason, PeerRefusal.OTHER);
+    }
 
     /** Decides when and how to connect again. */
     enum Kind {

@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.network.PeerRefusal;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.SocketReason;
 import io.granary.node.snapshot.LoadedRdb;
@@ -205,13 +206,17 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         }
     }
 
-    /** Ends the link. Only the first reason counts. */
     private void end(LinkEnd.Kind kind, String reason) {
+        end(kind, reason, PeerRefusal.OTHER);
+    }
+
+    /** Ends the link. Only the first reason counts. */
+    private void end(LinkEnd.Kind kind, String reason, PeerRefusal refusal) {
         if (stage == Stage.OVER) {
             return;
         }
         stage = Stage.OVER;
-        end = new LinkEnd(kind, reason);
+        end = new LinkEnd(kind, reason, refusal);
         // a snapshot that has arrived completely is still loaded: the next link continues from there
         SnapshotTransfer begun = transfer;
         if (begun != null && (!begun.whole() || kind == LinkEnd.Kind.SUPERSEDED)) {
@@ -314,18 +319,19 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         if (line == null && lines.isTooLong()) {
             end(LinkEnd.Kind.FAULT, "no Redis answers like this: '" + lines.beginning(SHOWN_CHARS) + "...'");
         } else if (line != null && stage == Stage.DIALOGUE) {
-            step(handshake.answered(line));
+            answered(line);
         } else if (line != null) {
             announced(line, in);
         }
     }
 
-    private void step(Handshake.Step step) {
-        switch (step) {
+    private void answered(String line) {
+        PeerRefusal refusal = line.startsWith("-") ? PeerRefusal.of(line.substring(1)) : PeerRefusal.OTHER;
+        switch (handshake.answered(line)) {
             case Handshake.Step.Send(byte[] requests) -> send(requests);
             case Handshake.Step.Wait _ -> { }
-            case Handshake.Step.Retry(String reason) -> end(LinkEnd.Kind.LATER, reason);
-            case Handshake.Step.Refuse(String reason) -> end(LinkEnd.Kind.FAULT, reason);
+            case Handshake.Step.Retry(String reason) -> end(LinkEnd.Kind.LATER, reason, refusal);
+            case Handshake.Step.Refuse(String reason) -> end(LinkEnd.Kind.FAULT, reason, refusal);
             case Handshake.Step.FullSync full -> {
                 owner.notice("Full resync from master: " + full.id() + ":" + full.offset());
                 accepted();

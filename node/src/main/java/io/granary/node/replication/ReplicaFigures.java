@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import io.granary.node.network.PeerRefusal;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -12,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param sync null if no full sync is running
  * @param downSeconds how long the link has been down; -1 if it has never been up
  * @param downReason why the last link has ended, on one line; empty if there was none
+ * @param refusal the same as a value
  */
 public record ReplicaFigures(
         String primaryHost, int primaryPort, boolean linkUp, long silentSeconds, long offset, @Nullable Sync sync, long downSeconds,
-        String downReason, long priority, boolean readOnly, boolean announced) {
+        String downReason, PeerRefusal refusal, long priority, boolean readOnly, boolean announced) {
 
     /** The progress of a full sync. Both sizes are 0 before the snapshot begins. The expected size is also 0 if it is unknown. */
     public record Sync(long expectedBytes, long receivedBytes, long silentSeconds) {
@@ -38,11 +40,12 @@ public record ReplicaFigures(
         long silentMs = client.silentMs();
         long downMs = replication.linkDownMs();
         PrimarySettings settings = replication.settings();
+        LinkEnd end = client.lastEnd();
         return new ReplicaFigures(
                 state.host(), state.port(), state.connected(), silentMs < 0 ? -1 : TimeUnit.MILLISECONDS.toSeconds(silentMs),
                 replication.offset(), state.phase() == LinkPhase.SYNC ? Sync.of(client) : null,
                 downMs == Long.MAX_VALUE ? -1 : TimeUnit.MILLISECONDS.toSeconds(downMs),
-                client.lastEnd().replaceAll("\\p{Cntrl}", " "),
+                end == null ? "" : end.reason().replaceAll("\\p{Cntrl}", " "), end == null ? PeerRefusal.OTHER : end.refusal(),
                 settings.priority(), settings.readOnly(), settings.announced());
     }
 }

@@ -64,7 +64,7 @@ final class ReplicationClient implements LinkOwner {
     private int faults;
     /** How many streams in succession this node could not apply. Each of them may cost the primary a full sync. */
     private int failedStreams;
-    private volatile String told = "";
+    private volatile @Nullable LinkEnd told;
     /** Whether the log already says that a full sync is needed. One line is enough for all attempts. */
     private boolean saidNothingKnown;
 
@@ -123,8 +123,8 @@ final class ReplicationClient implements LinkOwner {
         return open == null ? null : open.transfer();
     }
 
-    /** The reason why the last link has ended; empty since the link is up. */
-    String lastEnd() {
+    /** Why the last link has ended; null before that, and while the link is up. */
+    @Nullable LinkEnd lastEnd() {
         return told;
     }
 
@@ -269,12 +269,12 @@ final class ReplicationClient implements LinkOwner {
         } else if (wasUp) {
             log.notice("Connection with master lost: " + end.reason());
             log.notice("Reconnecting to MASTER " + host + ":" + port);
-        } else if (!end.reason().equals(told)) {
+        } else if (!end.equals(told)) {
             log.notice("MASTER " + host + ":" + port + ": " + end.reason());
         } else {
             log.verbose("MASTER " + host + ":" + port + ": " + end.reason());
         }
-        told = end.reason();
+        told = end;
     }
 
     // ---- what a link tells ----
@@ -293,7 +293,7 @@ final class ReplicationClient implements LinkOwner {
             if (phase == LinkPhase.CONNECTED) {
                 up = true;
                 upSinceNanos = replication.clock().nanos();
-                told = "";
+                told = null;
                 saidNothingKnown = false;
             }
         }

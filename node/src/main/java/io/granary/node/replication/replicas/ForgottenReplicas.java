@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.WriteQuorum;
+import io.granary.node.network.PeerRefusal;
 import io.granary.node.replication.Dataset;
 import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.ReplicationLog;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The replica says whether its data are promised, because the folder of the primary may be older than the promise, too.
  */
 public final class ForgottenReplicas {
-
-    /** The replica finds this text in the reason why its link is down. */
-    public static final String REFUSAL = "This master lacks writes that the replica has";
 
     private final ReplicationLog history;
     private final Dataset dataset;
@@ -46,7 +44,7 @@ public final class ForgottenReplicas {
         // such a primary has waited for no replica at its start, and has no file that could name its branch
         boolean blank = !history.hasHistory() && cluster.slotsOf(cluster.myself()).isEmpty();
         if (blank || cluster.node(replica.node()) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
-            throw new CommandException("NOMASTERLINK " + REFUSAL);
+            throw new CommandException(PeerRefusal.LATER_WRITES_ERROR);
         }
     }
 }

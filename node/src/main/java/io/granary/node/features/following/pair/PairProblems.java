@@ -7,6 +7,7 @@ import io.granary.node.features.following.link.Link;
 import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.LinkStatus;
 import io.granary.node.features.following.link.Runner;
+import io.granary.node.network.PeerRefusal;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
@@ -14,7 +15,6 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.system.Clock;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -112,14 +112,14 @@ final class PairProblems implements ProblemSource {
     /** @param strangers whether nodes answer that do not belong to the pair */
     private Problem silence(Site site, boolean strangers) {
         String other = site.pair().other();
-        String reason = Objects.requireNonNullElse(watch.problem(), "no answer in time");
+        SiteWatch.Failure failure = watch.lastFailure();
         // a site that has lost its data has also lost the user of the pair
-        if (strangers || reason.contains(": WRONGPASS ")) {
+        if (strangers || failure.refusal() == PeerRefusal.WRONG_PASSWORD) {
             return problem(site, ProblemCode.OTHER_SITE_UNPAIRED, Effect.AT_RISK,
                     "finds that the other site, " + other + ", does not know " + (strangers ? "the pair" : "the login of the pair"));
         }
         return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK,
-                "gets no answer from the other site, " + other + " (" + reason + ")"
+                "gets no answer from the other site, " + other + " (" + failure.text() + ")"
                 + (site.isActive() && site.loss() != null ? ", which accepts writes if it runs and has not heard of the take-over" : ""));
     }
 

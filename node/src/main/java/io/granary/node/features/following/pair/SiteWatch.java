@@ -14,6 +14,7 @@ import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.following.link.Signal;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.network.PeerRefusal;
 import io.granary.slots.command.CommandException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -66,9 +67,12 @@ final class SiteWatch implements AutoCloseable {
     /** The pair whose login {@link #other} uses. */
     private @Nullable Pair watched;
     private volatile boolean finishedRound;
-    private volatile @Nullable String failure;
+    private volatile @Nullable Failure failure;
     private volatile long heardNanos;
     private volatile boolean closed;
+
+    /** Why a question to the other site has failed. */
+    record Failure(String text, PeerRefusal refusal) {}
 
     /** @param completeUpToMs as {@link #completeUpToMs()} */
     SiteWatch(LinkServices services, LongSupplier completeUpToMs) {
@@ -101,7 +105,7 @@ final class SiteWatch implements AutoCloseable {
                     step();
                 } catch (CommandException refusal) {
                     // the site has changed meanwhile, or the document cannot be saved
-                    failure = refusal.text();
+                    failure = new Failure(refusal.text(), PeerRefusal.OTHER);
                 } catch (RuntimeException | Error fault) {
                     services.faults().report("the watch over the other site", fault);
                 }
@@ -221,7 +225,8 @@ final class SiteWatch implements AutoCloseable {
             heard(site, report);
         } catch (IOException reason) {
             failed.add(server);
-            failure = server + ": " + reason.getMessage();
+            failure = new Failure(server + ": " + reason.getMessage(),
+                    reason instanceof NodeConnection.Refusal refusal ? refusal.kind() : PeerRefusal.OTHER);
             answers.remove(server);
         } finally {
             asked.remove(server);
@@ -309,8 +314,12 @@ final class SiteWatch implements AutoCloseable {
         if (round == null || site == null || !round.of(site).reports().isEmpty()) {
             return null;
         }
-        return round.reports().isEmpty() ? Objects.requireNonNullElse(failure, "no answer in time")
+        return round.reports().isEmpty() ? lastFailure().text()
                 : round.reports().getFirst().server() + " does not belong to this pair";
+    }
+
+    Failure lastFailure() {
+        return Objects.requireNonNullElse(failure, new Failure("no answer in time", PeerRefusal.OTHER));
     }
 
     /** This standby has each write that the active site acknowledged before this time; 0 if there is no such time, and on other nodes. */
