@@ -1,5 +1,6 @@
 package io.granary.node;
 
+import io.granary.node.acl.AccessControl;
 import io.granary.node.client.ClientLimits;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.UserConnections;

@@ -1,9 +1,12 @@
 package io.granary.node;
 
 import io.granary.modules.DataCommands;
+import io.granary.node.acl.AccessControl;
 import io.granary.node.acl.PermissionCheck;
 import io.granary.node.aof.AofCommands;
 import io.granary.node.aof.AofReload;
+import io.granary.node.commands.AclCommands;
+import io.granary.node.commands.AclReports;
 import io.granary.node.commands.Authentication;
 import io.granary.node.commands.CapabilityCommands;
 import io.granary.node.commands.ClientCommands;
@@ -97,10 +100,12 @@ final class NodeCommands {
     }
 
     private void addClients(List<List<? extends Command<? super NodeCall>>> families) {
+        AccessControl access = clients.access();
         families.add(new ConnectionCommands(
-                new Authentication(clients.access().users(), peers.agreement()::isCatchingUp), base.condition()::replica,
+                new Authentication(access.users(), peers.agreement()::isCatchingUp), base.condition()::replica,
                 base.configuration().text("availability-zone")).table());
-        families.addAll(clients.access().families(peers.agreement().users()));
+        families.add(new AclCommands(access.users(), peers.agreement().users(), access.file(), base.log()).table());
+        families.add(new AclReports(access.users(), access.denials(), this::table).table());
         families.add(new ClientCommands(clients.registry(), base.condition(), storage.pauseBarrier(), clients.busyScripts()).table());
         families.add(new CapabilityCommands(base.condition()).table());
     }

@@ -9,6 +9,7 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.StartFailure;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.Loading;
+import io.granary.node.snapshot.ReplacedFiles;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ final class NodeFiles {
         this.rdb = node.copies().persistence().loading();
         this.dispatchers = dispatchers;
         this.loops = loops;
-        replaced = new ReplacedFiles(node.base(), node.peers()::view);
+        replaced = new ReplacedFiles(node.base().surroundings().disk(), node.base().clock(), node.base().log(), node.peers()::view);
     }
 
     ProblemSource problems() {

@@ -3,16 +3,22 @@ package io.granary.node;
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.client.WriteLease;
+import io.granary.node.cluster.Cluster;
 import io.granary.node.cluster.ClusterProblems;
+import io.granary.node.cluster.FileProblems;
+import io.granary.node.cluster.PeerLogins;
+import io.granary.node.condition.ProcessProblems;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.StalledLoops;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.problem.Problems;
 import io.granary.node.replication.replicas.OlderReplicas;
+import io.granary.node.replication.replicas.ReplicationProblems;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.tls.CertificateProblems;
 import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -27,20 +33,32 @@ final class NodeProblems {
     NodeProblems(Parts node, NodeFiles files, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone,
             IntSupplier standalonePorts) {
         Foundation base = node.base();
-        logins = new PeerLogins(node, standalonePorts);
-        ReplicationProblems replication = new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate);
+        Copies copies = node.copies();
+        Cluster cluster = node.peers().cluster();
+        Keyspace keyspace = node.storage().keyspace();
+        logins = new PeerLogins(
+                cluster, copies.replication(), node.peers().nodes(), node.clients().access().users(), base.tls(), base.configuration(),
+                base.threads(), standalonePorts);
+        ReplicationProblems replication = new ReplicationProblems(
+                copies.replication(), copies.replicas(), gate, cluster::viewIfPresent, () -> cluster.hindrances().exclusion(),
+                base.condition(), keyspace, base.configuration());
         List<ProblemSource> sources = new ArrayList<>(List.of(
-                new ProcessProblems(base, node.clients(), node.storage()), new StalledLoops(loops, base.clock()),
-                new FileProblems(base, node.copies(), node.peers().cluster(), replication::refusesAllReads),
+                new ProcessProblems(
+                        base.condition(), keyspace, Storage.limitMax(node.storage().memory()), node.clients().busyScripts(),
+                        node.clients().registry(), base.configuration().number("maxmemory"), base.faults(), base.clock()),
+                new StalledLoops(loops, base.clock()),
+                new FileProblems(
+                        base.condition(), base.clock(), copies.persistence(), copies.appendOnlyFile(), cluster, copies.replicas(),
+                        replication::refusesAllReads),
                 node.storage().memoryGuard()::report, replication,
-                new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
+                new ClusterProblems(cluster, lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts.getAsInt()), logins,
                 new CertificateProblems(base.tls(), base.clock()),
                 node.peers().agreement()::report, node.peers().agreement().promise(),
-                new OlderReplicas(node.copies().replicas(), node.peers().cluster()::view, base.configuration())));
+                new OlderReplicas(copies.replicas(), cluster::view, base.configuration())));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         sources.add(files.problems());
-        sources.add(node.copies().replication().room());
+        sources.add(copies.replication().room());
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
     }
@@ -51,7 +69,8 @@ final class NodeProblems {
 
     void schedule(NodeFeature.Tasks tasks) {
         tasks.every(Problems.PERIOD_MS, "the list of problems", problems::tick);
-        logins.start(tasks);
+        logins.start();
+        tasks.every(PeerLogins.PERIOD_MS, "the logins to other nodes", logins::tick);
     }
 
     private static SlotSet ownSlots(Parts node) {

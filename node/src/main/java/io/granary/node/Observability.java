@@ -28,6 +28,8 @@ import io.granary.node.network.WaitProbe;
 import io.granary.node.problem.Problems;
 import io.granary.node.prometheus.MetricsPage;
 import io.granary.node.scripting.ScriptFigures;
+import io.granary.node.shared.PromiseSection;
+import io.granary.node.shared.UnsavedSection;
 import io.granary.node.snapshot.Demand;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.standalone.StandaloneSection;
@@ -90,7 +92,8 @@ final class Observability {
                 base.configuration().text("standalone-tls-port"));
         List<InfoSection> sections = new ArrayList<>(sections(base.facts(), -1));
         sections.add(standalone);
-        sections.add(new PromiseSection(base.configuration(), peers, copies.replication(), copies.appendOnlyFile()));
+        sections.add(new PromiseSection(
+                base.configuration(), peers.cluster(), peers.agreement(), copies.replication(), copies.appendOnlyFile()));
         sections.add(new UnsavedSection(base.configuration(), clients.access(), peers.agreement()));
         node.features().forEach(feature -> sections.addAll(feature.sections()));
         info = new Info(sections);

@@ -1,4 +1,4 @@
-package io.granary.node;
+package io.granary.node.snapshot;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.log.NodeLog;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The data files that an operator has put in place while this node was down. The shard goes on with its latest data, so a full sync or a
  * save may overwrite such a file. Therefore the node keeps a copy, and reports it unless it serves these data.
  */
-final class ReplacedFiles implements ProblemSource {
+public final class ReplacedFiles implements ProblemSource {
 
     private final Disk disk;
     private final Clock clock;
@@ -44,10 +44,10 @@ final class ReplacedFiles implements ProblemSource {
         }
     }
 
-    ReplacedFiles(Foundation base, Supplier<@Nullable ClusterView> view) {
-        disk = base.surroundings().disk();
-        clock = base.clock();
-        log = base.log();
+    public ReplacedFiles(Disk disk, Clock clock, NodeLog log, Supplier<@Nullable ClusterView> view) {
+        this.disk = disk;
+        this.clock = clock;
+        this.log = log;
         this.view = view;
     }
 
@@ -56,7 +56,7 @@ final class ReplacedFiles implements ProblemSource {
      *
      * @param loaded whether the node starts from it
      */
-    void keep(Path file, boolean loaded) {
+    public void keep(Path file, boolean loaded) {
         Path copy = file.toAbsolutePath().resolveSibling(file.getFileName() + ".kept-" + clock.unixMs());
         try {
             copy(file, copy);

@@ -1,10 +1,8 @@
-package io.granary.node;
+package io.granary.node.acl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.DataCommands;
-import io.granary.node.acl.User;
-import io.granary.node.acl.Users;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;

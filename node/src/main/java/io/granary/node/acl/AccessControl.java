@@ -1,21 +1,11 @@
-package io.granary.node;
+package io.granary.node.acl;
 
-import io.granary.node.acl.AclFile;
-import io.granary.node.acl.AclLog;
-import io.granary.node.acl.BadRuleException;
-import io.granary.node.acl.User;
-import io.granary.node.acl.Users;
-import io.granary.node.commands.AclCommands;
-import io.granary.node.commands.AclReports;
 import io.granary.node.config.ConfigLine;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
-import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.StartFailure;
-import io.granary.node.shared.SharedUsers;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -29,22 +19,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The users of a node, and where they come from: {@code requirepass}, the lines {@code user} of the configuration, or a file. */
-final class AccessControl {
+public final class AccessControl {
 
     private static final Pattern PLAIN_WORD = Pattern.compile("[!-~&&[^\"'\\\\]]+");
 
     private final Configuration configuration;
     private final NodeLog log;
-    private final Supplier<CommandTable<NodeCall>> table;
     private final TextSetting password;
     private final AclLog denials;
     private final Users users;
     private final @Nullable AclFile file;
 
-    AccessControl(Configuration configuration, Supplier<CommandTable<NodeCall>> table, NodeLog log) {
+    public AccessControl(Configuration configuration, Supplier<? extends CommandTable<?>> table, NodeLog log) {
         this.configuration = configuration;
         this.log = log;
-        this.table = table;
         denials = new AclLog(configuration.number("acllog-max-len")::value);
         users = new Users(table, () -> configuration.choice("acl-pubsub-default").is("allchannels"), denials);
         Path path = configuration.path("aclfile");
@@ -53,20 +41,24 @@ final class AccessControl {
         password.onChange(() -> users.requirePassword(password.raw()));
     }
 
-    Users users() {
+    public Users users() {
         return users;
     }
 
-    /** @param changes changes the users for clients */
-    List<List<Command<NodeCall>>> families(SharedUsers changes) {
-        return List.of(new AclCommands(users, changes, file, log).table(), new AclReports(users, denials, table).table());
+    public AclLog denials() {
+        return denials;
+    }
+
+    /** Null without {@code aclfile}. */
+    public @Nullable AclFile file() {
+        return file;
     }
 
     /**
      * Creates the users that the configuration names. Its {@code user} lines, or the lines of the ACL file, take precedence
      * over {@code requirepass}.
      */
-    void start() throws StartFailure {
+    public void start() throws StartFailure {
         users.requirePassword(password.raw());
         Map<String, List<String>> declared = configuration.users().rules();
         if (file != null && !declared.isEmpty()) {
@@ -115,7 +107,7 @@ final class AccessControl {
     }
 
     /** The names of the users that were created, changed or deleted since the node has read or saved them. */
-    Set<String> unsaved() {
+    public Set<String> unsaved() {
         Set<String> present = Set.copyOf(file == null ? lines() : file.lines());
         Set<String> saved = Set.copyOf(file == null ? configuration.users().saved() : file.saved());
         return Stream.concat(present.stream(), saved.stream()).filter(line -> !present.contains(line) || !saved.contains(line))

@@ -1,9 +1,7 @@
-package io.granary.node;
+package io.granary.node.cluster;
 
 import io.granary.node.aof.AofFigures;
 import io.granary.node.aof.AppendOnlyFile;
-import io.granary.node.cluster.Cluster;
-import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
@@ -21,8 +19,8 @@ import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
-/** The problems with the files of the data: the node loads them, or cannot write them. */
-final class FileProblems implements ProblemSource {
+/** The problems with the files of a node: it loads them, cannot write them, or waits for a stalled disk ({@link DiskWatch}). */
+public final class FileProblems implements ProblemSource {
 
     private final NodeCondition condition;
     private final Clock clock;
@@ -32,14 +30,16 @@ final class FileProblems implements ProblemSource {
     private final Replicas replicas;
     private final BooleanSupplier refusesAllReads;
 
-    FileProblems(Foundation base, Copies copies, Cluster cluster, BooleanSupplier refusesAllReads) {
+    public FileProblems(
+            NodeCondition condition, Clock clock, Persistence persistence, AppendOnlyFile appendOnlyFile, Cluster cluster,
+            Replicas replicas, BooleanSupplier refusesAllReads) {
+        this.condition = condition;
+        this.clock = clock;
+        this.persistence = persistence;
+        this.appendOnlyFile = appendOnlyFile;
         this.cluster = cluster;
+        this.replicas = replicas;
         this.refusesAllReads = refusesAllReads;
-        condition = base.condition();
-        clock = base.clock();
-        persistence = copies.persistence();
-        appendOnlyFile = copies.appendOnlyFile();
-        replicas = copies.replicas();
     }
 
     @Override

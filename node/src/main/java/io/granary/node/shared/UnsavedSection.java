@@ -1,16 +1,16 @@
-package io.granary.node;
+package io.granary.node.shared;
 
+import io.granary.node.acl.AccessControl;
 import io.granary.node.config.Configuration;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
-import io.granary.node.shared.Agreement;
 import java.util.stream.Collectors;
 
 /**
  * {@code INFO unsaved}: the settings and users that a restart would lose. They were changed while the node ran, and are neither in its
  * files nor in the state that the cluster shares. Users are only counted, because INFO needs fewer rights than ACL USERS.
  */
-record UnsavedSection(Configuration configuration, AccessControl access, Agreement agreement) implements InfoSection {
+public record UnsavedSection(Configuration configuration, AccessControl access, Agreement agreement) implements InfoSection {
 
     @Override
     public String heading() {

@@ -1,4 +1,4 @@
-package io.granary.node;
+package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
@@ -7,7 +7,8 @@ import io.granary.gossip.NodeView;
 import io.granary.node.acl.User;
 import io.granary.node.acl.UserRules;
 import io.granary.node.acl.Users;
-import io.granary.node.features.NodeFeature;
+import io.granary.node.config.Configuration;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
@@ -20,6 +21,7 @@ import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
 import io.granary.node.tls.Certificates;
+import io.granary.node.tls.NodeTls;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -45,9 +47,11 @@ import org.jspecify.annotations.Nullable;
  * one other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then less and less
  * often. If one of these peers refuses a connection of another part of this node, that counts at once.
  */
-final class PeerLogins implements ProblemSource {
+public final class PeerLogins implements ProblemSource {
 
-    private static final long PERIOD_MS = 1000;
+    /** How often {@link #tick} has to run. */
+    public static final long PERIOD_MS = 1000;
+
     private static final int PAUSE_S_AFTER_START = 4;
     private static final int PAUSE_S_MAX = 60;
     /** An operator who has corrected another node wants to see the problem end. */
@@ -63,9 +67,12 @@ final class PeerLogins implements ProblemSource {
         NodeConnection open() throws IOException;
     }
 
-    private final Foundation base;
+    private final Configuration configuration;
+    private final NodeTls tls;
+    private final NodeThreads threads;
     private final Users users;
-    private final Peers peers;
+    private final Cluster cluster;
+    private final NodeConnector connector;
     private final Replication replication;
     private final IntSupplier standalonePorts;
     /** The addresses at which a login is being tried. Each has its own thread, because a paused peer answers late. */
@@ -80,11 +87,16 @@ final class PeerLogins implements ProblemSource {
     private final Set<String> due = new HashSet<>();
 
     /** @param standalonePorts how many standalone servers have a port here at present */
-    PeerLogins(Parts node, IntSupplier standalonePorts) {
-        base = node.base();
-        users = node.clients().access().users();
-        peers = node.peers();
-        replication = node.copies().replication();
+    public PeerLogins(
+            Cluster cluster, Replication replication, NodeConnector connector, Users users, NodeTls tls, Configuration configuration,
+            NodeThreads threads, IntSupplier standalonePorts) {
+        this.cluster = cluster;
+        this.replication = replication;
+        this.connector = connector;
+        this.users = users;
+        this.tls = tls;
+        this.configuration = configuration;
+        this.threads = threads;
         this.standalonePorts = standalonePorts;
     }
 
@@ -94,16 +106,15 @@ final class PeerLogins implements ProblemSource {
     }
 
     /** The node has its users and certificates. */
-    void start(NodeFeature.Tasks tasks) {
+    public void start() {
         tried = secrets();
         pauseS = isOpen(tried) ? PAUSE_S_MAX : PAUSE_S_AFTER_START;
-        peers.nodes().onRefusal((node, refusal) -> {
+        connector.onRefusal((node, refusal) -> {
             Peer peer = chosen.get(node.address());
             if (peer != null) {
                 answered(peer, refusal);
             }
         });
-        tasks.every(PERIOD_MS, "the logins to other nodes", this::tick);
     }
 
     private boolean isOpen(Secrets secrets) {
@@ -111,12 +122,12 @@ final class PeerLogins implements ProblemSource {
     }
 
     private Secrets secrets() {
-        Login login = Login.of(base.configuration());
+        Login login = Login.of(configuration);
         User user = users.find(login.name());
-        return new Secrets(login, user == null ? null : user.rules(), base.tls().certificates());
+        return new Secrets(login, user == null ? null : user.rules(), tls.certificates());
     }
 
-    private void tick() {
+    public void tick() {
         Secrets now = secrets();
         Map<String, Peer> present = peers().stream()
                 .collect(Collectors.toMap(Peer::address, peer -> peer, (first, _) -> first, LinkedHashMap::new));
@@ -139,7 +150,7 @@ final class PeerLogins implements ProblemSource {
         for (Peer peer : present.values()) {
             if (due.contains(peer.address()) && running.add(peer.address())) {
                 due.remove(peer.address());
-                base.threads().startVirtual("peer-logins", () -> tryLogin(peer));
+                threads.startVirtual("peer-logins", () -> tryLogin(peer));
             }
         }
     }
@@ -151,8 +162,7 @@ final class PeerLogins implements ProblemSource {
     }
 
     private List<Peer> peers() {
-        NodeConnector connector = peers.nodes();
-        ClusterView view = peers.view();
+        ClusterView view = cluster.viewIfPresent();
         if (view == null) {
             ReplicationState state = replication.state();
             return !state.connected() ? List.of() : List.of(new Peer(state.host() + ":" + state.port(), true,

@@ -1,9 +1,10 @@
-package io.granary.node;
+package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.network.PeerRefusal;
 import io.granary.node.problem.Effect;
@@ -15,21 +16,21 @@ import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.ReplicaFitness.Objection;
-import io.granary.node.replication.replicas.ReplicaLink;
-import io.granary.node.replication.replicas.Replicas;
-import io.granary.node.replication.replicas.WriteQuorumGate;
 import io.granary.node.system.HumanBytes;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The problems between this node and its primary or its replicas. */
-final class ReplicationProblems implements ProblemSource {
+public final class ReplicationProblems implements ProblemSource {
 
     private final ReplyGate gate;
     private final ReplicationLog history;
-    private final Peers peers;
+    private final Supplier<@Nullable ClusterView> cluster;
+    private final Supplier<String> exclusionHindrance;
     private final Replication replication;
     private final Replicas replicas;
     private final NodeCondition condition;
@@ -38,26 +39,33 @@ final class ReplicationProblems implements ProblemSource {
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    ReplicationProblems(Foundation base, Storage storage, Copies copies, Peers peers, ReplyGate gate) {
+    /**
+     * @param cluster gives null outside a cluster
+     * @param exclusionHindrance why the cluster excludes no replica, or empty
+     */
+    public ReplicationProblems(
+            Replication replication, Replicas replicas, ReplyGate gate, Supplier<@Nullable ClusterView> cluster,
+            Supplier<String> exclusionHindrance, NodeCondition condition, Keyspace keyspace, Configuration configuration) {
+        this.replication = replication;
+        this.replicas = replicas;
         this.gate = gate;
-        history = storage.history();
-        this.peers = peers;
-        replication = copies.replication();
-        replicas = copies.replicas();
-        condition = base.condition();
-        keyspace = storage.keyspace();
-        replicasWanted = base.configuration().number("min-replicas-to-write");
-        backlogBytes = base.configuration().number("repl-backlog-size");
-        maxmemory = base.configuration().number("maxmemory");
+        this.cluster = cluster;
+        this.exclusionHindrance = exclusionHindrance;
+        this.condition = condition;
+        this.keyspace = keyspace;
+        history = replicas.history();
+        replicasWanted = configuration.number("min-replicas-to-write");
+        backlogBytes = configuration.number("repl-backlog-size");
+        maxmemory = configuration.number("maxmemory");
     }
 
     @Override
     public void report(ProblemReport report) {
         ReplicaFigures own = ReplicaFigures.of(replication);
-        ClusterView view = peers.view();
+        ClusterView view = cluster.get();
         // a node that has not joined a cluster yet needs no replica
         if (own == null && (view == null || view.size() > 0)) {
-            refusedWrites(report);
+            refusedWrites(report, view);
         } else if (own != null && !own.linkUp()) {
             String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
             report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
@@ -69,7 +77,7 @@ final class ReplicationProblems implements ProblemSource {
         replicas.links().stream().filter(ReplicaLink::slowsWriters).forEach(link -> throttled(report, link));
     }
 
-    private void refusedWrites(ProblemReport report) {
+    private void refusedWrites(ProblemReport report, @Nullable ClusterView view) {
         WriteQuorumGate.Shortfall shortfall = replicas.quorum().shortfall();
         if (shortfall != null) {
             List<String> silent = shortfall.silent();
@@ -78,13 +86,13 @@ final class ReplicationProblems implements ProblemSource {
             boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
                     : shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
-            String refusal = peers.cluster().hindrances().exclusion();
+            String refusal = exclusionHindrance.get();
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
                     "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)"
                             + (refusal.isEmpty() ? "" : ". It excludes no replica, because " + refusal)).with(silent));
-        } else if (replicas.quorum().isActive() && replicas.quorum().counted() == 0) {
-            oneCopy(report, peers.cluster().view());
+        } else if (view != null && replicas.quorum().isActive() && replicas.quorum().counted() == 0) {
+            oneCopy(report, view);
         }
         if (replicas.good() < replicasWanted.value()) {
             report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
@@ -106,7 +114,7 @@ final class ReplicationProblems implements ProblemSource {
     }
 
     /** A linearizable read needs the last change of its slot on the disk and at the replicas. */
-    boolean refusesAllReads() {
+    public boolean refusesAllReads() {
         return condition.linearizable() && !isAnySlotConfirmed();
     }
 

@@ -1,13 +1,9 @@
-package io.granary.node;
+package io.granary.node.condition;
 
 import io.granary.node.client.ClientRegistry;
-import io.granary.node.condition.BusyScript;
-import io.granary.node.condition.BusyScripts;
-import io.granary.node.condition.ClientDelays;
 import io.granary.node.condition.ClientDelays.PausePurpose;
-import io.granary.node.condition.MemoryAdvice;
-import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
+import io.granary.node.fault.Faults;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
@@ -15,6 +11,7 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPressure;
+import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import io.granary.node.system.Machine;
 import io.granary.slots.keyspace.Keyspace;
@@ -23,12 +20,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** The problems of the process: it is halted, paused or busy, has damaged values or too little memory, or takes no more clients. */
-final class ProcessProblems implements ProblemSource {
+public final class ProcessProblems implements ProblemSource {
 
     private static final long FAULT_SHOWN_MS = TimeUnit.HOURS.toMillis(1);
     private static final int NAMED_KEYS_MAX = 10;
 
-    private final Foundation base;
+    private final Faults faults;
+    private final Clock clock;
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final BusyScripts scripts;
@@ -37,21 +35,25 @@ final class ProcessProblems implements ProblemSource {
     private final long reachableBytes;
     private volatile long machineBytes;
 
-    ProcessProblems(Foundation base, Clients clients, Storage storage) {
-        this.base = base;
-        keyspace = storage.keyspace();
-        reachableBytes = Storage.limitMax(storage.memory());
-        condition = base.condition();
-        scripts = clients.busyScripts();
-        registry = clients.registry();
-        maxmemory = base.configuration().number("maxmemory");
+    /** @param reachableBytes the most data for which the process has address space */
+    public ProcessProblems(
+            NodeCondition condition, Keyspace keyspace, long reachableBytes, BusyScripts scripts, ClientRegistry registry,
+            LongSetting maxmemory, Faults faults, Clock clock) {
+        this.condition = condition;
+        this.keyspace = keyspace;
+        this.reachableBytes = reachableBytes;
+        this.scripts = scripts;
+        this.registry = registry;
+        this.maxmemory = maxmemory;
+        this.faults = faults;
+        this.clock = clock;
     }
 
     @Override
     public void report(ProblemReport report) {
         if (condition.halted()) {
             report.addForOwnSlots(Problem.of(ProblemCode.HALTED, Effect.NO_SERVICE, "has stopped after an internal fault"));
-        } else if (base.clock().unixMs() - base.faults().lastMs() < FAULT_SHOWN_MS) {
+        } else if (clock.unixMs() - faults.lastMs() < FAULT_SHOWN_MS) {
             report.add(Problem.of(ProblemCode.INTERNAL_FAULT, Effect.NONE, "has had an internal fault in the last hour, and goes on"));
         }
         if (condition.arriving()) {
@@ -121,7 +123,7 @@ final class ProcessProblems implements ProblemSource {
     private void script(ProblemReport report) {
         BusyScript script = scripts.first();
         if (script != null) {
-            long seconds = TimeUnit.NANOSECONDS.toSeconds(base.clock().nanos() - script.startedNanos());
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(clock.nanos() - script.startedNanos());
             String kind = script.isFunction() ? "function" : "script";
             report.addForOwnSlots(
                     Problem.of(ProblemCode.SCRIPT_BUSY, Effect.NO_SERVICE,

@@ -1,15 +1,18 @@
-package io.granary.node;
+package io.granary.node.shared;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.CountedReplicas;
 import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.cluster.Cluster;
 import io.granary.node.config.Configuration;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.replication.Replication;
 
 /** {@code # Promise}: what this node of a cluster promises now. Tools compare the nodes, and tell what the whole cluster promises. */
-record PromiseSection(Configuration configuration, Peers peers, Replication replication, AppendOnlyFile file) implements InfoSection {
+public record PromiseSection(
+        Configuration configuration, Cluster cluster, Agreement agreement, Replication replication, AppendOnlyFile file)
+        implements InfoSection {
 
     @Override
     public String heading() {
@@ -18,7 +21,7 @@ record PromiseSection(Configuration configuration, Peers peers, Replication repl
 
     @Override
     public boolean shownByDefault() {
-        return peers.cluster().enabled();
+        return cluster.enabled();
     }
 
     @Override
@@ -29,13 +32,13 @@ record PromiseSection(Configuration configuration, Peers peers, Replication repl
     @Override
     public void write(InfoWriter out) {
         out.field("promise", configuration.promise().word())
-                .field("promise_saved", peers.agreement().promise().isSaved())
+                .field("promise_saved", agreement.promise().isSaved())
                 .field("write_quorum", configuration.choice("cluster-write-quorum").value())
                 .field("linearizable_reads", configuration.flag("cluster-linearizable-reads").value())
                 .field("replica_exclusion", configuration.flag("cluster-replica-exclusion").value())
                 .field("min_replicas_to_write", configuration.number("min-replicas-to-write").value())
                 .field("aof_fsync", fsync());
-        ClusterView view = peers.view();
+        ClusterView view = cluster.viewIfPresent();
         if (view != null && replication.isReplica()) {
             CountedReplicas counted = replication.counted();
             out.field("write_quorum_counted", counted != null && counted.nodes().contains(view.myself().id()));

@@ -1,4 +1,4 @@
-package io.granary.node;
+package io.granary.node.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
