@@ -26,7 +26,7 @@ public final class Segments {
     private Segments() {}
 
     public static byte getByte(MemorySegment bytes, long offset) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             return Checked.getByte(bytes, offset);
         }
         byte value = PlatformDependent.getByte(address(bytes, offset, Byte.BYTES));
@@ -35,7 +35,7 @@ public final class Segments {
     }
 
     public static short getShort(MemorySegment bytes, long offset) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             return Checked.getShort(bytes, offset);
         }
         short value = PlatformDependent.getShort(address(bytes, offset, Short.BYTES));
@@ -44,7 +44,7 @@ public final class Segments {
     }
 
     public static int getInt(MemorySegment bytes, long offset) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             return Checked.getInt(bytes, offset);
         }
         int value = PlatformDependent.getInt(address(bytes, offset, Integer.BYTES));
@@ -53,7 +53,7 @@ public final class Segments {
     }
 
     public static long getLong(MemorySegment bytes, long offset) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             return Checked.getLong(bytes, offset);
         }
         long value = PlatformDependent.getLong(address(bytes, offset, Long.BYTES));
@@ -62,7 +62,7 @@ public final class Segments {
     }
 
     public static void setByte(MemorySegment bytes, long offset, byte value) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             Checked.setByte(bytes, offset, value);
             return;
         }
@@ -71,7 +71,7 @@ public final class Segments {
     }
 
     public static void setShort(MemorySegment bytes, long offset, short value) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             Checked.setShort(bytes, offset, value);
             return;
         }
@@ -80,7 +80,7 @@ public final class Segments {
     }
 
     public static void setInt(MemorySegment bytes, long offset, int value) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             Checked.setInt(bytes, offset, value);
             return;
         }
@@ -89,7 +89,7 @@ public final class Segments {
     }
 
     public static void setLong(MemorySegment bytes, long offset, long value) {
-        if (!isDirect(bytes)) {
+        if (classOf(bytes) != DIRECT) {
             Checked.setLong(bytes, offset, value);
             return;
         }
@@ -99,7 +99,7 @@ public final class Segments {
 
     /** Copies bytes. The source and the target may overlap. */
     public static void copy(MemorySegment from, long fromOffset, MemorySegment to, long toOffset, long length) {
-        if (!isDirect(from) || !isDirect(to) || length < 0) {
+        if (classOf(from) != DIRECT || classOf(to) != DIRECT || length < 0) {
             Checked.copy(from, fromOffset, to, toOffset, length);
             return;
         }
@@ -108,9 +108,12 @@ public final class Segments {
         reachabilityFence(to);
     }
 
-    /** Takes an object, because the first compiler calls {@code getClass} of an interface through JNI, which takes 80 ns. */
-    private static boolean isDirect(Object segment) {
-        return segment.getClass() == DIRECT;
+    /**
+     * Takes an object, because the first compiler calls {@code getClass} of an interface through JNI, which takes 80 ns. The caller
+     * compares the class, so that the second compiler knows it in the code that follows.
+     */
+    private static Class<?> classOf(Object segment) {
+        return segment.getClass();
     }
 
     private static long address(MemorySegment bytes, long offset, long length) {
