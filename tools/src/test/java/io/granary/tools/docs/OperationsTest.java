@@ -17,7 +17,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command of the manual is run in order, and prints what the page says. {@code -Dgranary.story=name} runs one story.
+ * Every command of the manual is run in order, and prints what the page says. {@code -Dgranary.story=a|b} runs two stories.
  */
 @Tag("system")
 @EnabledOnOs(OS.LINUX)
@@ -25,10 +25,13 @@ class OperationsTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
     /** In this order a story continues from one page on the next. */
-    private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in", "three-nodes")
-            .map(name -> REPOSITORY.resolve("docs/operating").resolve(name + ".md")).toList();
+    private static final List<Path> PAGES = Stream.of("../README", "start/job-queue", "start/sharded-cluster",
+                    "operating/setup", "operating/operate", "operating/troubleshooting", "operating/move-in", "operating/three-nodes")
+            .map(name -> REPOSITORY.resolve("docs").resolve(name + ".md")).toList();
+    /** The one command that is left out, because it runs the tests. */
+    private static final String BUILD = "./mvnw verify";
     private static final int REPORT_LINES = 30;
-    private static final List<String> TOOLS = List.of("bash", "curl", "setsid", "openssl", "redis-cli", "redis-server");
+    private static final List<String> TOOLS = List.of("bash", "curl", "setsid", "openssl", "redis-benchmark", "redis-cli", "redis-server");
 
     @TempDir
     private static Path folder;
@@ -48,16 +51,18 @@ class OperationsTest {
     @TestFactory
     Stream<DynamicTest> theManualIsTrue() throws IOException {
         return Story.of(PAGES).stream()
-                .filter(story -> !story.steps().isEmpty() && story.name().contains(System.getProperty("granary.story", "")))
+                .filter(story -> !story.steps().isEmpty() && story.name().matches(System.getProperty("granary.story", ".*")))
                 .map(story -> DynamicTest.dynamicTest(story.name(), () -> play(story)));
     }
 
     private static void play(Story story) throws IOException, InterruptedException {
         Path place = Files.createDirectories(folder.resolve(story.name()));
+        TestDistribution.checkoutOr(place, REPOSITORY);
         try (Shell shell = new Shell(place, programs, NodePorts.next(Shell.PORTS))) {
             for (Story.Step step : story.steps()) {
                 switch (step) {
                     case Story.WriteFile file -> shell.write(file.path(), file.content());
+                    case Story.Run run when run.command().startsWith(BUILD) -> { }
                     case Story.Run run -> PrintedOutput.require(shell, run);
                     case Story.Event event -> throw new AssertionError("this test cannot cause " + event);
                 }

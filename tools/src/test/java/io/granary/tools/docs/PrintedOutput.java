@@ -9,19 +9,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs a command of the manual, and compares what it prints with the page. */
+/** Runs a command of the manual, and compares what it prints with the page. A comment may stand in the place of the output. */
 final class PrintedOutput {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(200);
+    /** Each call of granary starts a JVM, which takes the processor from the nodes. */
+    private static final Duration CLI_PAUSE = Duration.ofSeconds(1);
 
     /**
      * A question may be asked again until the answer is the one that the page shows; anything else is done once. All nodes know a new user
      * a moment later.
      */
     private static final Pattern QUESTION = Pattern.compile(
-            "curl .*|granary (check|info|status)\\b.*|granary following (?!.*--(stop|open|copy-again)).*"
-                    + "|redis-cli .*(--user |\\b(PING|GET|INFO|DBSIZE|ROLE|WAIT|DRYRUN|CKQUORUM|cluster check)\\b).*");
+            "curl .*|(bin/)?granary (check|info|status)\\b.*|granary following (?!.*--(stop|open|copy-again)).*"
+                    + "|redis-cli .*(--user |\\b(PING|GET|LRANGE|INFO|DBSIZE|ROLE|WAIT|DRYRUN|CKQUORUM|cluster check)\\b).*");
 
     /** What redis-cli says if a server that runs in the background does not listen yet. It has sent nothing then. */
     private static final String NOT_STARTED = "Could not connect to Redis";
@@ -30,28 +32,28 @@ final class PrintedOutput {
 
     static void require(Shell shell, Story.Run step) throws IOException, InterruptedException {
         String expected = shell.withAddresses(String.join("\n", step.printed()));
-        Pattern pattern = pattern(expected);
+        Pattern pattern = pattern(expected.isEmpty() && step.command().contains(" # ") ? "..." : expected);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Shell.Result result = shell.run(step.command());
         while (!isAsWritten(result, pattern) && (QUESTION.matcher(step.command()).lookingAt() || result.printed().startsWith(NOT_STARTED))
                 && System.nanoTime() - deadline < 0) {
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos((step.command().startsWith("granary") ? CLI_PAUSE : PAUSE).toNanos());
             result = shell.run(step.command());
         }
         if (!isAsWritten(result, pattern)) {
-            fail("docs/operating/" + step.place() + ": $ " + shell.withAddresses(step.command()) + "\nexit status "
+            fail(step.place() + ": $ " + shell.withAddresses(step.command()) + "\nexit status "
                     + result.status() + ", printed:\n" + result.printed() + "\n--- the page says:\n" + expected);
         }
     }
 
     private static boolean isAsWritten(Shell.Result result, Pattern printed) {
-        return result.status() == 0 && (printed.pattern().isEmpty() || printed.matcher(result.printed().strip()).matches());
+        return result.status() == 0 && printed.matcher(result.printed().strip()).matches();
     }
 
     /** Three dots stand for the rest of a line's word, alone on a line for any lines; spaces may be more or fewer. */
     private static Pattern pattern(String expected) {
         return Pattern.compile(Stream.of(expected.strip().split("\n"))
-                .map(line -> line.strip().equals("...") ? "(?s:.*)" : line(line.strip()))
+                .map(line -> line.strip().equals("...") ? "(?s:.*)" : (line.startsWith(" ") ? " *" : "") + line(line.strip()))
                 .collect(Collectors.joining("\n")).replace("(?s:.*)\n", "(?s:.*)").replace("\n(?s:.*)", "(?s:.*)"));
     }
 

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * A folder, ports and programs in which commands of a page are run. Ports of the page from 7000 to 7019, and those of the
  * bus above them, stand for others that are free. The machines 10.0.0.x of the page are loopback addresses, and each has a
  * folder here for {@code ssh} and {@code scp}. What a command exports the later ones have. All processes that were begun here
- * end with it.
+ * end with it. {@code bin/granary up} is told its first port, and so opens the port before it in the place of 6379.
  */
 final class Shell implements AutoCloseable {
 
@@ -67,7 +67,9 @@ final class Shell implements AutoCloseable {
 
     /** The text of the page with the addresses and ports that are in use here. */
     String withAddresses(String text) {
-        return PORT.matcher(text.replace("10.0.0.", "127.0.0.")).replaceAll(found -> {
+        String local = text.replace("10.0.0.", "127.0.0.").replace("bin/granary up", "bin/granary up --port 7001")
+                .replaceAll("\\b6379\\b", "7000");
+        return PORT.matcher(local).replaceAll(found -> {
             int port = Integer.parseInt(found.group(1));
             int offset = port >= BUS_OFFSET ? BUS_OFFSET : 0;
             return Integer.toString(firstPort + offset + port - offset - PAGE_PORT);
@@ -102,6 +104,7 @@ final class Shell implements AutoCloseable {
             environment.put("PATH", remote + File.pathSeparator + programs + File.pathSeparator + environment.get("PATH"));
             environment.put("JAVA25_HOME", System.getProperty("java.home"));
             environment.put("JAVA_OPTS", TestLauncher.SHORT_LIFE);
+            environment.put("GRANARY_NO_BUILD", "1");
             environment.remove("JAVA_TOOL_OPTIONS");
             environment.putAll(exported);
             Process process = builder.start();

@@ -17,10 +17,11 @@ import java.util.regex.Pattern;
  * lines that begin with a dollar are commands, and a command goes on behind a backslash at the end of a line; the lines below
  * it are what is printed, where three dots stand for anything, and alone on a line for any lines. A block under a comment
  * {@code file: name} is the content of that file. A comment {@code event: name} says what happens to the reader, such as a failure.
+ * At a comment {@code page: name}, the reader follows that page, and then returns.
  */
 record Story(String name, List<Step> steps) {
 
-    private static final Pattern MARK = Pattern.compile("<!-- (story|file|event): (\\S+) -->");
+    private static final Pattern MARK = Pattern.compile("<!-- (story|file|event|page): (\\S+) -->");
 
     /** One thing that the reader does, or that happens. */
     sealed interface Step {}
@@ -49,12 +50,11 @@ record Story(String name, List<Step> steps) {
         for (int i = 0; i < page.size(); i++) {
             Matcher mark = MARK.matcher(page.get(i).strip());
             if (mark.matches()) {
-                if (mark.group(1).equals("story")) {
-                    story = stories.computeIfAbsent(mark.group(2), name -> new Story(name, new ArrayList<>()));
-                } else if (mark.group(1).equals("event")) {
-                    story.steps.add(new Event(mark.group(2)));
-                } else {
-                    file = mark.group(2);
+                switch (mark.group(1)) {
+                    case "story" -> story = stories.computeIfAbsent(mark.group(2), name -> new Story(name, new ArrayList<>()));
+                    case "event" -> story.steps.add(new Event(mark.group(2)));
+                    case "page" -> read(path.resolveSibling(mark.group(2)), stories);
+                    default -> file = mark.group(2);
                 }
             } else if (page.get(i).startsWith("```")) {
                 String kind = page.get(i).substring(3);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster of the last release is upgraded node by node, as docs/operating/operate.md describes it, while clients change values of all
+ * A cluster of the last release is upgraded node by node, as docs/operating/upgrade.md describes it, while clients change values of all
  * types and use the standalone server. Nodes of both versions hand over shards and slots to each other.
  */
 @Tag("seeded")

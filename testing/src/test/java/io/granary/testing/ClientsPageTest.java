@@ -15,10 +15,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,16 +28,16 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfigurat
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** The lines with which the README and the page of clients connect an application: no request fails while a killed primary is replaced. */
+/** The lines with which the page of clients connects an application: no request fails while a killed primary is replaced. */
 @Tag("system")
 @GranaryTest(directives = {"--cluster-write-quorum", "majority"})
-class ReadmeClientsTest {
+class ClientsPageTest {
 
-    private static final Path README = Path.of("../README.md");
     private static final Path CLIENTS = Path.of("../docs/operating/clients.md");
     private static final int KEYS = 20;
     private static final int SECONDS_MAX = 60;
@@ -88,7 +90,7 @@ class ReadmeClientsTest {
         Properties properties = new Properties();
         properties.load(new StringReader(lines("spring", cluster)));
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
-            context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("README", properties));
+            context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("page", properties));
             context.register(DataRedisAutoConfiguration.class, RedisConfiguration.class);
             context.refresh();
             StringRedisTemplate redis = context.getBean(StringRedisTemplate.class);
@@ -124,6 +126,45 @@ class ReadmeClientsTest {
         runAndKill(cluster, owner, lines("celery", cluster).replace("PORT", port) + REST_OF_CELERY, Programs.find(PYTHON));
     }
 
+    @Test
+    void jedis(TestCluster cluster) throws IOException, InterruptedException {
+        assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/Accounts.java")))
+                .containsIgnoringWhitespaces(lines("jedis", cluster), lines("unconfirmed", cluster));
+        try (Accounts accounts = accounts(cluster)) {
+            accounts.deposit("ada", "first", 100);
+            cluster.kill(cluster.primaryOf("ada"));
+            accounts.deposit("ada", "second", 20);
+            assertThat(accounts.balance("ada")).isEqualTo("120");
+        }
+    }
+
+    @Test
+    void anUnconfirmedDepositIsRepeatedAndCountsOnce(TestCluster cluster) throws Exception {
+        EmbeddedNode primary = cluster.primaryOf("ada");
+        EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
+        try (Accounts accounts = accounts(cluster); Jedis operator = new Jedis("127.0.0.1", primary.port(), SECONDS_MAX * 1000)) {
+            accounts.deposit("ada", "first", 100);
+            operator.configResetStat();
+            FutureTask<String> balance = new FutureTask<>(() -> {
+                cluster.cut(primary, replica);
+                accounts.deposit("ada", "second", 20);
+                return accounts.balance("ada");
+            });
+            Thread.ofPlatform().start(balance);
+
+            await().atMost(SECONDS_MAX, TimeUnit.SECONDS)
+                    .untilAsserted(() -> assertThat(operator.info("errorstats")).contains("errorstat_UNCONFIRMED"));
+            assertThat(balance).isNotDone();
+            cluster.heal();
+
+            assertThat(balance.get(SECONDS_MAX, TimeUnit.SECONDS)).isEqualTo("120");
+        }
+    }
+
+    private static Accounts accounts(TestCluster cluster) {
+        return new Accounts(cluster.nodes().stream().map(node -> new HostAndPort("127.0.0.1", node.port())).collect(Collectors.toSet()));
+    }
+
     private static int openStandalonePort(EmbeddedNode node) {
         try (Jedis operator = new Jedis("127.0.0.1", node.port())) {
             for (int port = node.port() + 137; port < node.port() + 7000; port += 137) {
@@ -150,7 +191,7 @@ class ReadmeClientsTest {
     /** The block of this client, with the ports of the cluster. */
     private static String lines(String client, TestCluster cluster) throws IOException {
         Matcher block = Pattern.compile("<!-- client: " + client + " -->\n```\\w+\n(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(README) + Files.readString(CLIENTS));
+                .matcher(Files.readString(CLIENTS));
         assertThat(block.find()).as(client).isTrue();
         String lines = block.group(1);
         for (int i = 0; i < cluster.nodes().size(); i++) {
