@@ -46,6 +46,7 @@ class Node:
         if not listens(self.process, self.port):
             raise SystemExit(f"the server does not start:\n{(self.folder / 'log').read_text()}")
         connection = self.stack.enter_context(socket.create_connection(("127.0.0.1", self.port), STEP_SECONDS_MAX))
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.stream = self.stack.enter_context(connection.makefile("rwb"))
         wait_until(lambda: self.info("persistence")["loading"] == "0", "the server has started")
 

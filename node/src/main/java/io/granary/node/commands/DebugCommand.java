@@ -20,7 +20,6 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HelpText;
-import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -296,7 +295,7 @@ public final class DebugCommand {
             call.reply().status(String.format(Locale.ROOT,
                     "Value at:0x%012x refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d", record,
                     ValueType.of(store.type(record)).textOf(Encoding.of(store.encoding(record))), store.valueLength(record) + 1, clock,
-                    AccessClock.idleMs(clock, call.nowMs()) / 1000));
+                    call.policy(store, record).idleSeconds(clock, call.nowMs())));
         });
     }
 }

@@ -2,7 +2,6 @@ package io.granary.node.commands;
 
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.keyspace.AccessClock;
 
 /**
  * The options of RESTORE as given.
@@ -57,10 +56,6 @@ record RestoreOptions(boolean replace, boolean absolute, long idleSeconds, int f
 
     /** The access clock of the key. An option that does not fit the eviction policy is ignored. */
     int clock(SlotCall call, long record) {
-        boolean counts = call.countsFrequency(call.store(), record);
-        if (counts && frequency >= 0) {
-            return AccessClock.lfu(call.nowMs(), frequency);
-        }
-        return !counts && idleSeconds >= 0 ? AccessClock.lru(call.nowMs() - idleSeconds * 1000) : call.newClock(call.store(), record);
+        return call.policy(call.store(), record).restoredClock(call.nowMs(), idleSeconds, frequency);
     }
 }

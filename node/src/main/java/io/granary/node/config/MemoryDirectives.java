@@ -21,14 +21,17 @@ final class MemoryDirectives {
                     .effective().ofNode(),
             of("maxmemory-policy",
                     new OneOf("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
-                            "allkeys-lru", "allkeys-lfu", "allkeys-random", "noeviction").and("volatile-lrm", "allkeys-lrm"),
+                            "allkeys-lru", "allkeys-lfu", "allkeys-random", "noeviction")
+                            .and("volatile-lrm", "allkeys-lrm", "volatile-hits", "allkeys-hits"),
                     "noeviction",
-                    "Which keys the node evicts if the memory is full. LRM evicts the keys that were not written for the longest time.")
+                    "Which keys the node evicts if the memory is full. LRM evicts the keys that were not written for the longest time. "
+                            + "`allkeys-hits` and `volatile-hits` weigh uses, idle time and size, for fewer misses.")
                     .effective(),
             of("memory-group", new MemoryGroupList(), "",
                     "A group of keys with its own limit and eviction policy. Each line adds a group.").effective(),
             number("maxmemory-samples", 1, 64, 5,
-                    "The number of keys that the node compares to find a key to evict.").effective(),
+                    "The number of keys that the node compares to find a key to evict. `allkeys-hits` and `volatile-hits` compare three "
+                            + "times as many.").effective(),
             number("maxmemory-eviction-tenacity", 0, 100, 10, "How long eviction may delay commands."),
             number("lfu-log-factor", 0, Integer.MAX_VALUE, 10, "How slowly the access counter of a key grows.").effective(),
             number("lfu-decay-time", 0, Integer.MAX_VALUE, 1,

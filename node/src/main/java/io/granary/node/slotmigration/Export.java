@@ -291,7 +291,8 @@ final class Export implements Runnable {
             boolean sendsExpired = services.keyspace().hasCopy();
             SlotExportQueue outflow = new SlotExportQueue(
                     services.allocator().get(), settings::outputBytes, services.replicas().spools(),
-                    new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
+                    new LastUse(services.memory().policy(), services.keyspace().groups(), settings.decayMinutes(),
+                            services.clock().unixMs()),
                     sendsExpired, level, services.keyspace().newTrees());
             queue = outflow;
             try {

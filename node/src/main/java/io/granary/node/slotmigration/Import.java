@@ -233,7 +233,8 @@ final class Import implements StreamSource {
                     throw StreamException.superseded();
                 }
                 long nowMs = services.clock().unixMs();
-                return arriving.take(request, new LastUse(services.memory().policy(), settings.decayMinutes(), nowMs));
+                return arriving.take(
+                        request, new LastUse(services.memory().policy(), services.keyspace().groups(), settings.decayMinutes(), nowMs));
             }
             if (request.is(2, "KEYS")) {
                 expected.take(request, job.slots(), services.keyspace(), services.memory()::hasRoomFor);

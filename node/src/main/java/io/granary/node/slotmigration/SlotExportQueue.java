@@ -186,7 +186,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             return;
         }
         int length = (int) store.valueLength(record);
-        int use = lastUse.number(store.accessClock(record));
+        int use = lastUse.number(store.accessClock(record), database, store.memory(), store.keyOffset(record), store.keyLength(record));
         shown++;
         requireRoom();
         boolean string = store.type(record) == ValueType.STRING.code;
@@ -345,7 +345,8 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             parts.begin(next);
             asList = targetIsNew && kind instanceof ByteKind bytes && bytes.isRepeatedWhole() && next.head().elements() > WHOLE_BYTES_MAX;
             asWhole = !targetIsNew && kind.hasNewForm();
-            send(kind(), value.expiryMs(), lastUse.number(value.accessClock()), empty);
+            int use = lastUse.number(next.accessClock(), next.database(), next.memory(), next.keyOffset(), next.keyLength());
+            send(kind(), value.expiryMs(), use, empty);
         }
 
         @Override
@@ -395,8 +396,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
                 long before = blocks.bytes();
                 boolean first = position == 0;
                 shown += first ? 1 : 0;
+                int use = lastUse.number(string.accessClock(), string.database(), string.memory(), string.keyOffset(), string.keyLength());
                 records.add(string.database(), string.slot(), first ? PackedRecords.BEGINNING : PackedRecords.CONTINUED,
-                        first ? string.expiryMs() : position, first ? lastUse.number(string.accessClock()) : string.length(),
+                        first ? string.expiryMs() : position, first ? use : string.length(),
                         string.memory(), string.keyOffset(), string.keyLength(), string.memory(), offset, length);
                 if (position + length == string.length()) {
                     notes(string.database(), string.isBlessed(), 0, string.memory(), string.keyOffset(), string.keyLength());

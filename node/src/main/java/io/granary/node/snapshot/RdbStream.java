@@ -18,6 +18,7 @@ import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
+import io.granary.slots.keyspace.HitsClock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.LargeValueVisitor;
 import io.granary.slots.keyspace.SlotStore;
@@ -448,7 +449,10 @@ public final class RdbStream {
         if (ofKey.countsFrequency()) {
             writer.frequency(AccessClock.lfuCounter(accessClock, nowMs, services.decayMinutes()));
         } else if (ofKey.countsRecency()) {
-            writer.idle(AccessClock.idleMs(accessClock, nowMs) / 1000);
+            writer.idle(ofKey.idleSeconds(accessClock, nowMs));
+        }
+        if (ofKey.countsUses()) {
+            writer.frequency(HitsClock.frequency(accessClock, nowMs));
         }
         if (blessed && !ofServer() && form.level().includes(FeatureLevel.RELEASE_3)) {
             writer.blessed();

@@ -9,7 +9,6 @@ import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
@@ -252,11 +251,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     /** The access clock of a loaded key. If the RDB was written with the same kind of eviction policy, the key keeps its age. */
     private int accessClock(int database, RdbEntry entry) {
         EvictionPolicy ofKey = keyspace.groups().policy(database, entry.key().segment(), 0, (int) entry.key().length(), policy);
-        if (ofKey.countsFrequency()) {
-            return entry.frequency() == RdbEntry.NONE
-                    ? AccessClock.lfu(startedMs) : AccessClock.lfu(startedMs, entry.frequency());
-        }
-        return AccessClock.lru(startedMs - Math.max(0, entry.idleSeconds()) * 1000);
+        return ofKey.restoredClock(startedMs, entry.idleSeconds(), entry.frequency());
     }
 
     @Override

@@ -33,10 +33,10 @@ class RecordImporterTest {
     private static final int ROOM_BYTES = 1000;
     private static final String KEY = "key";
     private static final int SLOT = Slot.of(KEY.getBytes(StandardCharsets.US_ASCII));
-    private static final LastUse HERE = new LastUse(EvictionPolicy.ALLKEYS_LRU, 1, NOW_MS);
 
     private final Keyspace keyspace = new Keyspace(
             NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);
+    private final LastUse here = new LastUse(EvictionPolicy.ALLKEYS_LRU, keyspace.groups(), 1, NOW_MS);
     private boolean wanted = true;
     private final RecordImporter arriving = new RecordImporter(keyspace, new Propagation(new UnreadLog()),
             SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted, bytes -> bytes <= ROOM_BYTES, _ -> { });
@@ -54,7 +54,7 @@ class RecordImporterTest {
 
     private static Request records(int slot, String... records) {
         return Requests.of(
-                "CLUSTER", "SYNCSLOTS", "RECORDS", Integer.toString(slot), HERE.unit(), String.join("", records));
+                "CLUSTER", "SYNCSLOTS", "RECORDS", Integer.toString(slot), "IDLETIME", String.join("", records));
     }
 
     private String value() {
@@ -68,7 +68,7 @@ class RecordImporterTest {
     @Test
     void aRecordArrivesWithAllThatIsKnownOfIt() throws StreamException {
         assertThat(arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", NOW_MS + 5, 100),
-                record(PackedRecords.CONTINUED, KEY, "two", -1, -1)), HERE)).isEqualTo(2);
+                record(PackedRecords.CONTINUED, KEY, "two", -1, -1)), here)).isEqualTo(2);
         SlotStore store = keyspace.store(0, SLOT);
         long record = store.find(KEY.getBytes(StandardCharsets.US_ASCII));
         assertThat(value()).isEqualTo("onetwo");
@@ -79,18 +79,18 @@ class RecordImporterTest {
     @Test
     void aStringGetsItsAnnouncedLengthAtOnce() throws StreamException {
         arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1),
-                record(PackedRecords.CONTINUED, KEY, "two", 3, 9)), HERE);
+                record(PackedRecords.CONTINUED, KEY, "two", 3, 9)), here);
         assertThat(value()).isEqualTo("onetwo\0\0\0");
-        arriving.take(records(SLOT, record(PackedRecords.CONTINUED, KEY, "six", 6, 9)), HERE);
+        arriving.take(records(SLOT, record(PackedRecords.CONTINUED, KEY, "six", 6, 9)), here);
         assertThat(value()).isEqualTo("onetwosix");
     }
 
     @Test
     void aStringThatDoesNotFitOrAPieceOutsideOfItEndsTheStream() throws StreamException {
-        arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1)), HERE);
+        arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1)), here);
         for (String piece : List.of(record(PackedRecords.CONTINUED, KEY, "two", 3, 2 * ROOM_BYTES),
                 record(PackedRecords.CONTINUED, KEY, "two", 4, 9), record(PackedRecords.CONTINUED, KEY, "two", Long.MAX_VALUE, 9))) {
-            assertThatThrownBy(() -> arriving.take(records(SLOT, piece), HERE)).isInstanceOf(StreamException.class);
+            assertThatThrownBy(() -> arriving.take(records(SLOT, piece), here)).isInstanceOf(StreamException.class);
         }
         assertThat(value()).isEqualTo("one");
     }
@@ -99,7 +99,7 @@ class RecordImporterTest {
     @ValueSource(ints = {1, PackedRecords.HEAD_BYTES - 1, PackedRecords.HEAD_BYTES, PackedRecords.HEAD_BYTES + 5})
     void aRecordThatIsCutOffEndsTheStream(int length) {
         String whole = record(PackedRecords.BEGINNING, KEY, "one", -1, -1);
-        assertThatThrownBy(() -> arriving.take(records(SLOT, whole.substring(0, length)), HERE))
+        assertThatThrownBy(() -> arriving.take(records(SLOT, whole.substring(0, length)), here))
                 .isInstanceOf(StreamException.class);
         assertThat(value()).isNull();
     }
@@ -111,7 +111,7 @@ class RecordImporterTest {
             PackedRecords.head(
                     MemorySegment.ofArray(head), 0, PackedRecords.BEGINNING, lengths[0], lengths[1], -1, -1);
             String record = new String(head, StandardCharsets.ISO_8859_1) + KEY;
-            assertThatThrownBy(() -> arriving.take(records(SLOT, record), HERE)).isInstanceOf(StreamException.class);
+            assertThatThrownBy(() -> arriving.take(records(SLOT, record), here)).isInstanceOf(StreamException.class);
         }
         assertThat(value()).isNull();
     }
@@ -123,7 +123,7 @@ class RecordImporterTest {
         String piece = record(PackedRecords.CONTINUED, KEY, "one", -1, -1);
         for (Request request : List.of(records(SLOT + 1, record), records(-1, record), records(Slot.COUNT, record),
                 records(SLOT, other), records(SLOT, piece), Requests.of("CLUSTER", "SYNCSLOTS", "RECORDS", "1"))) {
-            assertThatThrownBy(() -> arriving.take(request, HERE)).isInstanceOf(StreamException.class);
+            assertThatThrownBy(() -> arriving.take(request, here)).isInstanceOf(StreamException.class);
         }
         assertThat(keyspace.size(0)).isZero();
     }
@@ -132,7 +132,7 @@ class RecordImporterTest {
     void nothingArrivesWhenItIsWantedNoMore() {
         wanted = false;
         Request request = records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1));
-        assertThatThrownBy(() -> arriving.take(request, HERE)).isInstanceOf(StreamException.class);
+        assertThatThrownBy(() -> arriving.take(request, here)).isInstanceOf(StreamException.class);
         assertThat(value()).isNull();
     }
 }

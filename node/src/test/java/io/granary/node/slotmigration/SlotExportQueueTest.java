@@ -57,13 +57,13 @@ import org.junit.jupiter.api.Test;
 class SlotExportQueueTest {
 
     private static final SlotSet ALL = SlotSet.of(List.of(new SlotRange(0, Slot.COUNT - 1)));
-    private static final LastUse USE = new LastUse(EvictionPolicy.NOEVICTION, 1, 1_800_000_000_000L);
 
     private final Keyspace source = keyspace();
+    private final LastUse use = new LastUse(EvictionPolicy.NOEVICTION, source.groups(), 1, 1_800_000_000_000L);
     private final Keyspace target = keyspace();
     private long changeBytesMax;
     private final SlotExportQueue outflow = new SlotExportQueue(
-            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, TestSpools.withoutDisk(), USE, false, FeatureLevel.BASE,
+            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, TestSpools.withoutDisk(), use, false, FeatureLevel.BASE,
             source.newTrees());
 
     private static Keyspace keyspace() {
@@ -158,7 +158,7 @@ class SlotExportQueueTest {
                 new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
-                arriving.take(request, USE);
+                arriving.take(request, use);
             }
         }
         assertThat(content(target)).hasSize(4007).isEqualTo(content(source));
@@ -180,7 +180,7 @@ class SlotExportQueueTest {
                 new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
-                arriving.take(request, USE);
+                arriving.take(request, use);
             }
         }
         assertThat(content(target).equals(content(source))).as("seed " + seed).isTrue();
@@ -223,7 +223,7 @@ class SlotExportQueueTest {
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 sent += smallDocuments(request);
-                arriving.take(request, USE);
+                arriving.take(request, use);
             }
         }
         assertThat(sent).as("documents that are not divided").isEqualTo(3);
@@ -370,7 +370,7 @@ class SlotExportQueueTest {
                 assertThat(record).as(request.toText(1)).isNotEqualTo(SlotStore.NONE);
                 store.remove(record, store.hash(record));
             } else if (request.is(2, "RECORDS")) {
-                arriving.take(request, USE);
+                arriving.take(request, use);
             }
         }
         assertThat(content(target)).isEmpty();

@@ -2,6 +2,8 @@ package io.granary.slots.command;
 
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.keyspace.AccessClock;
+import io.granary.slots.keyspace.EvictionPolicy;
+import io.granary.slots.keyspace.HitsClock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
@@ -17,7 +19,7 @@ public abstract class KeyLookup extends CallChanges {
     private CallSettings settings;
     private boolean noTouch;
     /**
-     * Whether an access only sets the clock to the current second. This is the usual and cheap case. Callers that use settings or
+     * Whether accesses change a clock at most once a second. This is the usual and cheap case. Callers that use settings or
      * {@link #noTouch} turn it on.
      */
     private boolean plainClock;
@@ -54,7 +56,12 @@ public abstract class KeyLookup extends CallChanges {
 
     /** Whether the access clock of a record counts accesses, because keys of its group are evicted by their frequency. */
     public final boolean countsFrequency(SlotStore keys, long record) {
-        return !plainClock && keys.policy(record, settings.policy()).countsFrequency();
+        return !plainClock && policy(keys, record).countsFrequency();
+    }
+
+    /** The policy by which a record is evicted. */
+    public final EvictionPolicy policy(SlotStore keys, long record) {
+        return keys.policy(record, settings.policy());
     }
 
     public final CallSettings settings() {
@@ -190,13 +197,15 @@ public abstract class KeyLookup extends CallChanges {
 
     private void accessed(SlotStore keys, long record, boolean written) {
         int clock = keys.accessClock(record);
-        if (!countsFrequency(keys, record)) {
-            if (clock != lruClock && (written || !keys.policy(record, settings.policy()).ignoresReads())) {
-                keys.accessClock(record, lruClock);
-            }
-        } else {
+        if (countsFrequency(keys, record)) {
             int decayMinutes = settings.lfuDecayMinutes();
             keys.accessClock(record, AccessClock.lfuAccessed(clock, nowMs(), decayMinutes, settings.lfuLogFactor(), random()));
+        } else if (clock != lruClock) {
+            EvictionPolicy policy = policy(keys, record);
+            int next = policy.countsUses() ? HitsClock.accessed(clock, lruClock) : lruClock;
+            if (next != clock && (written || !policy.ignoresReads())) {
+                keys.accessClock(record, next);
+            }
         }
     }
 

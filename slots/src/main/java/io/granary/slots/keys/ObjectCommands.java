@@ -112,7 +112,7 @@ public final class ObjectCommands {
         if (call.countsFrequency(call.store(), record)) {
             throw Errors.err("An LFU maxmemory policy is selected, idle time not tracked." + SWITCHING);
         }
-        call.reply().integer(AccessClock.idleMs(call.store().accessClock(record), call.nowMs()) / 1000);
+        call.reply().integer(call.policy(call.store(), record).idleSeconds(call.store().accessClock(record), call.nowMs()));
     }
 
     private static void objectFreq(SlotCall call) {

@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  * <p>Exact LRU needs a linked list of all keys. Instead, the eviction samples a few keys for each key that it evicts ({@link KeySample}).
  * A pool keeps the best candidates of all samples. Redis's evict.c works in the same way, with the same scores: the time since the last
  * access, the inverse of the frequency, or the nearness of the expiry. Unlike Redis, this class samples for a batch of keys at once. It
- * skips a candidate that was used after the sample, or whose slot is busy.
+ * skips a candidate that was used after the sample, or whose slot is busy. Only Granary has the {@link HitsScore}.
  *
  * <p>Keys that may be evicted can be rare among others. If the random samples have none, the search also goes through all tables. Only
  * this search can tell that there is no such key.
@@ -34,6 +34,9 @@ public final class Eviction {
 
     private static final int MAX_FREQUENCY = 255;
 
+    /** The few large keys have most of the memory, so a score with the size needs more samples to find them. */
+    private static final int HITS_SAMPLES_FACTOR = 3;
+
     /**
      * How keys are chosen.
      *
@@ -51,6 +54,11 @@ public final class Eviction {
     private final KeySample sample;
     private final EvictionPool pool = new EvictionPool();
     private final RemovalLocks locks = new RemovalLocks();
+    private final HitsScore hits = new HitsScore();
+    private final int samplesPerKey;
+
+    /** The number of evictions for which the next batch takes samples. */
+    private int batchKeys = BATCH;
 
     /** How many blessed keys the current search has found since its last eviction. */
     private int blessed;
@@ -77,6 +85,7 @@ public final class Eviction {
         this.tolerant = tolerant;
         memory = keyspace.memory().segment();
         sample = new KeySample(keyspace, settings.policy.onlyVolatile());
+        samplesPerKey = settings.samples * (settings.policy.countsUses() ? HITS_SAMPLES_FACTOR : 1);
     }
 
     public Settings settings() {
@@ -149,18 +158,24 @@ public final class Eviction {
             lockOf(pool.place(rank)).prefetch();
         }
         long freed = 0;
+        int evicted = 0;
         try {
-            while (keys > 0 && freed < bytes && pool.size() > 0) {
+            while (evicted < keys && freed < bytes && pool.size() > 0) {
                 StripeLock lock = lockOf(pool.place(0));
                 // if most keys share one lock, there is no way around it
                 boolean waits = pool.size() == 1 || lockOf(pool.place(1)) == lock;
                 long gain = take(lock, waits, log) ? evict(pool.place(0), pool.bestRecord(), pool.bestScore(), nowMs, log) : 0;
                 pool.dropBest();
                 freed += gain;
-                keys -= gain > 0 ? 1 : 0;
+                evicted += gain > 0 ? 1 : 0;
             }
         } finally {
             locks.release(log);
+        }
+        // A few large values complete a batch. Its spare samples only improve an order by time. But if accesses count, they find each
+        // new key before its second access, and keys that were popular once stay in its place.
+        if (settings.policy.countsFrequency() || settings.policy.countsUses()) {
+            batchKeys = freed >= bytes ? evicted : Math.min(batchKeys + 1, BATCH);
         }
         return freed > 0;
     }
@@ -168,19 +183,24 @@ public final class Eviction {
     /** Samples keys for one batch. Returns the number of evictions for which these are enough. */
     private int fillPool(long nowMs, RandomGenerator random) {
         int seen = 0;
+        int wanted = samplesPerKey * batchKeys;
         // a sample may be a little smaller than expected
-        long enough = (long) settings.samples * BATCH * 3 / 4;
+        long enough = Math.max(1, wanted * 3L / 4);
         for (int taken = 0; taken < SAMPLES_MAX && seen < enough; taken++) {
-            sample.takeRandom(nowMs, random);
-            enough = Math.min(enough, sample.population() * settings.samples);
+            // the samples grow, because the keys of a group may be rare
+            sample.takeRandom(wanted + taken * taken, nowMs, random);
+            enough = Math.min(enough, sample.population() * samplesPerKey);
             for (int i = 0; i < sample.size(); i++) {
                 if (MemoryGroups.covers(group, sample.header(i))) {
                     seen++;
+                    if (settings.policy.countsUses()) {
+                        hits.sampled(sample.bytes(sample.record(i), sample.header(i)));
+                    }
                     pool.offer(sample.place(i), sample.record(i), score(sample.record(i), sample.header(i), nowMs));
                 }
             }
         }
-        return Math.clamp(seen / settings.samples, 1, BATCH);
+        return Math.clamp(seen / samplesPerKey, 1, BATCH);
     }
 
     /** Continues the search through all tables, and evicts the first key that it may. Returns whether it has found one. */
@@ -222,6 +242,7 @@ public final class Eviction {
             case ALLKEYS_LRU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM -> AccessClock.idleMs(clock, nowMs + CLOCK_LEAD_MS);
             case ALLKEYS_LFU, VOLATILE_LFU ->
                     MAX_FREQUENCY - AccessClock.lfuCounter(clock, nowMs + CLOCK_LEAD_MS, settings.lfuDecayMinutes);
+            case ALLKEYS_HITS, VOLATILE_HITS -> hits.of(clock, sample.bytes(record, header), nowMs);
             case VOLATILE_TTL -> Long.MAX_VALUE - RecordLayout.expiry(memory, record, header);
             case ALLKEYS_RANDOM, VOLATILE_RANDOM, NOEVICTION -> 0;
         };

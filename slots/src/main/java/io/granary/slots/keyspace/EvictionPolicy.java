@@ -11,7 +11,9 @@ public enum EvictionPolicy {
     VOLATILE_LFU("volatile-lfu", true),
     VOLATILE_RANDOM("volatile-random", true),
     VOLATILE_LRM("volatile-lrm", true),
-    VOLATILE_TTL("volatile-ttl", true);
+    VOLATILE_TTL("volatile-ttl", true),
+    ALLKEYS_HITS("allkeys-hits", false),
+    VOLATILE_HITS("volatile-hits", true);
 
     private final String text;
     private final boolean onlyVolatile;
@@ -33,7 +35,7 @@ public enum EvictionPolicy {
 
     /** Whether the policy depends on the time of the last access (LRU) or of the last write (LRM). */
     public boolean countsRecency() {
-        return this == ALLKEYS_LRU || this == VOLATILE_LRU || ignoresReads();
+        return this == ALLKEYS_LRU || this == VOLATILE_LRU || ignoresReads() || countsUses();
     }
 
     /** Whether only writes set the access clock (LRM). */
@@ -44,5 +46,24 @@ public enum EvictionPolicy {
     /** Whether the access clock stores the frequency of accesses (LFU) instead of only the time. */
     public boolean countsFrequency() {
         return this == ALLKEYS_LFU || this == VOLATILE_LFU;
+    }
+
+    /** Whether the access clock stores the uses beside the time ({@link HitsClock}). */
+    public boolean countsUses() {
+        return this == ALLKEYS_HITS || this == VOLATILE_HITS;
+    }
+
+    /** The time since an access clock was set. It has no meaning under LFU. */
+    public int idleSeconds(int clock, long nowMs) {
+        return countsUses() ? HitsClock.idleSeconds(clock, nowMs) : (int) (AccessClock.idleMs(clock, nowMs) / 1000);
+    }
+
+    /** The access clock of a key from an RDB or from RESTORE. A figure is ignored if it is negative or does not fit this policy. */
+    public int restoredClock(long nowMs, long idleSeconds, int frequency) {
+        if (countsFrequency()) {
+            return frequency < 0 ? AccessClock.lfu(nowMs) : AccessClock.lfu(nowMs, frequency);
+        }
+        return countsUses() ? HitsClock.of(nowMs, idleSeconds, frequency - AccessClock.LFU_INITIAL)
+                : AccessClock.lru(nowMs - Math.max(0, idleSeconds) * 1000);
     }
 }

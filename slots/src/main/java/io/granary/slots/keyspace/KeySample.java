@@ -1,5 +1,7 @@
 package io.granary.slots.keyspace;
 
+import io.granary.slots.memory.Reference;
+import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Objects;
@@ -31,6 +33,7 @@ final class KeySample {
 
     private final Keyspace keyspace;
     private final MemorySegment memory;
+    private final ValueHead tree;
     private final long lastTouchable;
     private final int slotBits;
     private final boolean onlyExpiring;
@@ -59,6 +62,7 @@ final class KeySample {
         this.keyspace = keyspace;
         this.onlyExpiring = onlyExpiring;
         memory = keyspace.memory().segment();
+        tree = new ValueHead(memory);
         lastTouchable = SlotTable.lastTouchable(memory);
         slotBits = Integer.numberOfTrailingZeros(keyspace.slots());
         draw = new StoreDraw(keyspace, onlyExpiring);
@@ -77,12 +81,17 @@ final class KeySample {
 
     /** Takes the keys of random buckets. */
     void takeRandom(long nowMs, RandomGenerator random) {
+        takeRandom(KEYS, nowMs, random);
+    }
+
+    /** As the other method, but takes no further bucket when it expects so many keys. */
+    void takeRandom(int wanted, long nowMs, RandomGenerator random) {
         if (!draw.hasNext() || Math.abs(nowMs - drawnMs) >= DRAW_MS) {
             drawnMs = nowMs;
             draw.renew(random, false);
         }
         long expected = (long) buckets * StoreDraw.KEYS_PER_BUCKET;
-        while (buckets < BUCKETS_MAX && expected < KEYS && draw.hasNext()) {
+        while (buckets < BUCKETS_MAX && expected < Math.min(wanted, KEYS) && draw.hasNext()) {
             long place = randomPlace(draw.next(random), random);
             long keys = draw.keys(keyspace.database(database(place)), slot(place));
             if (keys > 0 && !keyspace.hides(slot(place))) {
@@ -186,7 +195,7 @@ final class KeySample {
 
     /** An address, or the zeros at the beginning of the region if stale data have led outside it. */
     private long readable(long address) {
-        return address <= lastTouchable ? address : 0;
+        return address >= 0 && address <= lastTouchable ? address : 0;
     }
 
     // -- the result
@@ -210,6 +219,14 @@ final class KeySample {
 
     long header(int index) {
         return headers[index];
+    }
+
+    /** About the bytes of a sampled record and its tree; at least 1. Without the lock of its slot, this is a hint, too. */
+    int bytes(long record, long header) {
+        long value = RecordLayout.valueOffset(memory, record, header);
+        long valueBytes = RecordLayout.isLarge(header) ? tree.at(readable(Reference.read(memory, readable(value)))).bytes()
+                : RecordLayout.valueLength(memory, record, header);
+        return Math.clamp(value - record + valueBytes, 1, Integer.MAX_VALUE);
     }
 
     int slot(long place) {

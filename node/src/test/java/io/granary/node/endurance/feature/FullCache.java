@@ -14,7 +14,8 @@ import java.util.random.RandomGenerator;
  */
 final class FullCache implements ProductionFeature {
 
-    private static final List<String> POLICIES = List.of("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl");
+    private static final List<String> POLICIES =
+            List.of("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "volatile-hits");
     private static final int LIMIT_BYTES = 1_200_000;
     private static final int ENTRY_BYTES_MAX = 60_000;
     private static final int ENTRIES_PER_WRITE = 4;
