@@ -95,6 +95,8 @@ final class Candidacy {
     void ask(int timesOvertaken) {
         state.currentEpoch++;
         epoch = state.currentEpoch;
+        // the request itself tells the siblings so
+        state.failover.standing = true;
         slots = messages.claimsOf(primary);
         askedMs = state.nowMs;
         int spreadMs = OVERTAKEN_MS << Math.min(timesOvertaken, OVERTAKEN_DOUBLINGS);

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * seconds old. Here the replicas compare before they stand: each asks its siblings for their offsets (a pong carries it).
  * The replica that is first by {@link ElectionRank} asks for votes at once, one round trip after it heard of the failure.
  * A replica that is behind waits {@link ElectionRank#RANK_MS} for each one ahead of it. It waits longer for a redis-server or Valkey
- * node, which waits that long itself. Normally the election is over by then. A sibling that does not answer within {@link
- * #CENSUS_MS} is judged by its last message.
+ * node, which waits that long itself. Normally the election is over by then. With slow disks it is not, and a second candidate
+ * would spoil it. So a sibling that says that it stands gets more time. A sibling that does not answer within {@link #CENSUS_MS} is judged
+ * by its last message.
  *
  * <p>ALL OR NOTHING. The successor takes all slots that the primary was sure of. Otherwise it would share the shard with a
  * primary that keeps the rest. A voter that knows of more slots than the candidate asks for says so before it votes. Then
@@ -251,7 +252,7 @@ public final class Election {
                 messages.inquire(link);
             }
         }
-        state.notice("Start of election delayed for " + (rank.delayMs() + turns.delayMs(primary)) + " milliseconds (rank #"
+        state.notice("Start of election delayed for " + (rank.delayMs(timesOvertaken) + turns.delayMs(primary)) + " milliseconds (rank #"
                 + rank.rank() + ", offset " + state.myself.offset + ").");
     }
 
@@ -266,6 +267,8 @@ public final class Election {
         if (!own.isAsking()) {
             if (isDue(own) && state.out.failure() == null) {
                 own.ask(timesOvertaken);
+            } else {
+                watchSiblingsAhead();
             }
         } else if (own.isOver()) {
             // An election that has expired is lost, even with all votes. The votes may have waited while this process was
@@ -286,6 +289,16 @@ public final class Election {
         }
     }
 
+    /** The request of a sibling waits for its disk, but its answer to a ping says at once whether it stands. */
+    private void watchSiblingsAhead() {
+        for (Node node : state.nodes()) {
+            Link link = node.openLink();
+            if (link != null && node.newest != null && rank.isAhead(node) && state.nowMs - node.askedMs >= ElectionRank.RANK_MS / 2) {
+                messages.inquire(link, false);
+            }
+        }
+    }
+
     private boolean isDue(Candidacy own) {
         long waitedMs = state.nowMs - own.begunMs;
         boolean counted = own.silentSiblings.isEmpty() || waitedMs >= CENSUS_MS;
@@ -296,7 +309,7 @@ public final class Election {
      * When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it.
      */
     private long turnMs(Candidacy own) {
-        long siblingsMs = rank.delayMs();
+        long siblingsMs = rank.delayMs(timesOvertaken);
         long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * ElectionRank.RANK_MS);
         long turnMs = Math.max(own.begunMs + siblingsMs, turns.lastAskedMs() + afterOtherShardMs) + turns.delayMs(own.primary);
         if (siblingsMs == 0 && rank.hasForeignRival()) {

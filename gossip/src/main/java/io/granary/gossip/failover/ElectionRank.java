@@ -11,6 +11,11 @@ final class ElectionRank {
     static final long RANK_MS = 400;
     static final long FOREIGN_RANK_MS = 1000;
 
+    /** The delay for a sibling that is ahead and says that it stands. It has a limit, because that sibling may be unable to win. */
+    private static final long STANDING_RANK_MS = 2000;
+
+    private static final int DOUBLINGS_MOST = 3;
+
     /**
      * The delay for each sibling that is ahead, if this replica has its data from a file or an earlier primary and has had no
      * link to the failed primary. The sibling then has time for several elections. If the sibling cannot be reached, the delay
@@ -26,21 +31,25 @@ final class ElectionRank {
         this.state = state;
     }
 
-    long delayMs() {
+    /** {@code timesOvertaken}: how many own elections in a row were overtaken. Each doubles the time for a standing sibling. */
+    long delayMs(int timesOvertaken) {
         long delayMs = state.nodes().stream().anyMatch(this::mayBeAhead) ? UNREACHED_RANK_MS : 0;
         for (Node node : state.nodes()) {
             if (isAhead(node)) {
-                delayMs += rankMs(node);
+                delayMs += rankMs(node, timesOvertaken);
             }
         }
         return delayMs;
     }
 
-    private long rankMs(Node ahead) {
+    private long rankMs(Node ahead, int timesOvertaken) {
         if (isFromBefore()) {
             return ahead.isFailing() ? UNREACHED_RANK_MS : FORMER_RANK_MS;
         }
-        return ahead.newest == null ? FOREIGN_RANK_MS : RANK_MS;
+        if (ahead.newest == null) {
+            return FOREIGN_RANK_MS;
+        }
+        return ahead.newest.standing() && ahead.openLink() != null ? STANDING_RANK_MS << Math.min(timesOvertaken, DOUBLINGS_MOST) : RANK_MS;
     }
 
     /** How many siblings are ahead. */
@@ -86,7 +95,7 @@ final class ElectionRank {
         return isFromBefore() && ofThisShard && node.dataReceivedMs == 0 && !node.is(NodeFlag.NOFAILOVER);
     }
 
-    private boolean isAhead(Node node) {
+    boolean isAhead(Node node) {
         Node me = state.myself;
         return isRival(node)
                 && (node.offset > me.offset || node.offset == me.offset && comesFirst(node, me));
