@@ -27,9 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code cluster-write-quorum zones}, only replicas in another availability zone than the primary count, so only they may
  * be elected. If there is none, no write is acknowledged. So the loss of one zone loses no acknowledged write.
  *
- * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. This primary asks for a config epoch in which it has
- * not named the replica ({@link #silentEpoch}), and tells a set without the replica in that epoch. The earlier sets end when the voters
- * have stored the epoch ({@link #epochConfirmed}; see {@code failover.Exclusion}). The replica counts again once it is in sync.
+ * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. If the other replicas are enough for a write, the set
+ * changes as usual. A new epoch would do harm then: no replica could replace this primary before it has read a set of that epoch.
+ * Otherwise this primary asks for a config epoch in which it has not named the replica ({@link #silentEpoch}), and tells a set without the
+ * replica in that epoch. The earlier sets end when the voters have stored the epoch ({@link #epochConfirmed}; see {@code
+ * failover.Exclusion}). The replica counts again once it is in sync.
  */
 public final class WriteQuorum {
 
@@ -150,7 +152,8 @@ public final class WriteQuorum {
         leave(view, followers);
         join(view, followers);
         Set<NodeId> silent = excludable(view);
-        silentEpoch = sets.lastEpochOf(silent);
+        boolean othersSuffice = sets.areMetBy(node -> sessions.containsKey(node) && !silent.contains(node));
+        silentEpoch = othersSuffice ? ReplicationStatus.NO_EPOCH : sets.lastEpochOf(silent);
         boolean excludes = !silent.isEmpty() && silentEpoch < view.myself().configEpoch();
         if (excludes) {
             sessions.keySet().removeAll(silent);
@@ -162,7 +165,7 @@ public final class WriteQuorum {
 
     /**
      * The last config epoch in which a silent replica was named, so that this primary needs a later one to exclude it. {@link
-     * ReplicationStatus#NO_EPOCH} if no replica is to be excluded.
+     * ReplicationStatus#NO_EPOCH} if no replica is to be excluded, or the others are enough for that.
      */
     public long silentEpoch() {
         return silentEpoch;
@@ -287,7 +290,7 @@ public final class WriteQuorum {
     private void tell(ClusterView view, List<Follower> followers, boolean excludes) {
         long epoch = view.myself().configEpoch();
         Set<NodeId> counted = sessions.keySet().stream().filter(node -> mayCount(view, node)).collect(Collectors.toUnmodifiableSet());
-        boolean complete = sessions.keySet().containsAll(sets.nodes());
+        boolean complete = excludes || sessions.keySet().containsAll(sets.nodes());
         boolean changed = !counted.equals(told) || epoch != toldEpoch || newcomers;
         if (excludes && epoch != toldEpoch || !telling && complete && sets.settled() && changed) {
             newcomers = false;

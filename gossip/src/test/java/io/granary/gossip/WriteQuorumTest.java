@@ -169,14 +169,47 @@ final class WriteQuorumTest {
         replicas.fewestCounted = 1;
         Peer first = counted('a');
         Peer second = counted('b');
+        acknowledge(first, replicas.offset);
 
         replicas.silent.add(first.id);
         quorum.look(primary.view);
-        assertEquals(primary.view.myself().configEpoch(), quorum.silentEpoch());
+        assertEquals(Set.of(second.id), replicas.told);
 
         replicas.silent.add(second.id);
         quorum.look(primary.view);
         assertEquals(ReplicationStatus.NO_EPOCH, quorum.silentEpoch());
+    }
+
+    @Test
+    void oneOfTwoReplicasCountsUntilTheOtherHasReadASetWithoutIt() {
+        beginAlone();
+        Peer first = counted('a');
+        Peer second = counted('b');
+        acknowledge(first, replicas.offset);
+
+        replicas.silent.add(first.id);
+        acknowledge(second, replicas.offset);
+        assertEquals(ReplicationStatus.NO_EPOCH, quorum.silentEpoch());
+        assertEquals(2, quorum.counted());
+
+        acknowledge(second, replicas.offset);
+        assertEquals(1, quorum.counted());
+    }
+
+    /** The other replica may have read the new set, and would then take over without asking the first one. */
+    @Test
+    void aNewSetCountsBeforeAnyReplicaHasConfirmedIt() {
+        beginAlone();
+        Peer first = counted('a');
+        counted('b');
+        long confirmed = replicas.offset;
+        acknowledge(first, confirmed);
+        replicas.silent.add(first.id);
+        quorum.look(primary.view);
+
+        replicas.silent.clear();
+        acknowledge(first, replicas.offset);
+        assertEquals(confirmed, quorum.reached());
     }
 
     private long takeEpoch(Peer replica) {

@@ -29,4 +29,17 @@ final class ExclusionModelTest {
     void eachRuleIsNeeded(String dropped) throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireViolationWith(dropped);
     }
+
+    @Test
+    @Tag("soak")
+    void aChangeOfTheSetNeedsNoVoter() throws IOException, InterruptedException {
+        new Spin("counted-sets.pml", folder).requireNoViolation();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ONLY_NEW_SET", "ONLY_OLD_SET"})
+    @Tag("soak")
+    void aChangeOfTheSetNeedsBothSets(String dropped) throws IOException, InterruptedException {
+        new Spin("counted-sets.pml", folder).requireViolationWith(dropped);
+    }
 }

@@ -56,6 +56,33 @@ final class NamedVotersTest extends OnQuorumCluster {
         assertThat(simulation.runUntil(() -> promise.acknowledged() > before, 500)).isTrue();
     }
 
+    /** The primary begins to exclude one replica, and the other one reads nothing of that. */
+    @Test
+    void aPrimaryThatLosesItsLinksOneByOneIsReplaced() {
+        startThreeNodes();
+        simulation.run(NODE_TIMEOUT_MS);
+        separate(List.of(primary), List.of(replica));
+        simulation.run(NODE_TIMEOUT_MS * 6 / 10);
+        node(3).replication().stuck(true);
+        simulation.run(NODE_TIMEOUT_MS * 6 / 10);
+        cutOff(List.of(primary));
+        node(3).replication().stuck(false);
+        assertThat(simulation.runUntil(() -> leads(node(3)), 2 * NODE_TIMEOUT_MS)).isTrue();
+        awaitWrite();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 300, 400, 500})
+    void aSlowElectionIsNotOvertakenByTheSibling(int saveMsMax) {
+        startThreeNodes();
+        List<String> log = new ArrayList<>();
+        simulation.onLog((_, text) -> log.add(text));
+        simulation.nodes().forEach(node -> node.disk().latency(saveMsMax));
+        primary.kill(false);
+        awaitWrite();
+        assertThat(log).filteredOn(line -> line.startsWith("Starting a failover election")).hasSize(1);
+    }
+
     /** The primary has its lease from the candidate alone. */
     @Test
     void aCandidateKeepsItsOwnPledgeAndGivesNoFurtherOne() {

@@ -45,8 +45,7 @@ final class OnePrimaryForEachShardTest extends OnQuorumCluster {
         successor.resume();
         force(successor);
         simulation.network().heal();
-        simulation.run(6 * NODE_TIMEOUT_MS);
-        force(sibling);
+        await(() -> leads(sibling));
 
         await(() -> !successor.holdsLease());
         await(() -> successor.holdsLease() && sibling.holdsLease());

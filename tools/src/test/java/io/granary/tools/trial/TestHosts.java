@@ -67,14 +67,10 @@ final class TestHosts implements AutoCloseable {
         return processes.getLast();
     }
 
-    /**
-     * The firewall of a host turns away all others, and then theirs turn it away. In another order, a primary on that host would begin to
-     * exclude one replica, and be lost in the middle of it: see the limits in docs/internals/protocols/exclusion.md.
-     */
+    /** The firewall of a host turns away all others, and theirs turn it away. The host may lose its links one after the other. */
     void cutOff(int lost, Cut cut) throws IOException {
-        nft(lost, "add rule ip faults wall iifname eth0 " + cut.rule);
-        for (int other = 1; other < count; other++) {
-            nft((lost + other) % count, "add rule ip faults wall ip saddr " + address(lost) + " " + cut.rule);
+        for (int host = 0; host < count; host++) {
+            nft(host, "add rule ip faults wall " + (host == lost ? "iifname eth0" : "ip saddr " + address(lost)) + " " + cut.rule);
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Finds the counted replicas that the primary wants to exclude. This only begins an exclusion: the voters decide.
+ * Finds the counted replicas that the primary wants to exclude. This only begins an exclusion: other replicas or the voters complete it.
  *
  * <p>A replica is silent at once if it is not connected and its host refuses connections. With {@code cluster-replica-exclusion}, it is
  * also silent when it has confirmed no write for three quarters of the node timeout. The bus cannot tell this: a replica may answer pings
