@@ -52,6 +52,9 @@ public sealed interface PingExtension {
     /** Another node of the receiver's shard. Only a Granary node gets this, while it is a primary that may have lost data. */
     record ShardMember(NodeId id) implements PingExtension {}
 
+    /** The receiver has started again, and has as much data as the winner of a usual failover. Only sent while voters are named. */
+    record Vouched() implements PingExtension {}
+
     /** {@link ReplicationStatus#epoch}, which the header cannot tell of an old history. Only Granary nodes exchange this. */
     record HistoryEpoch(long epoch) implements PingExtension {}
 

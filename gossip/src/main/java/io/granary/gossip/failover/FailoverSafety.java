@@ -72,6 +72,10 @@ public final class FailoverSafety {
         sender.waited |= sender.behind && !behind;
         sender.behind = behind;
         sender.behindEpoch = sender.configEpoch;
+        if (header.isPrimary() && header.ok() && !behind && header.offset() > 0) {
+            sender.servedMs = sender.dataReceivedMs;
+            sender.servedOffset = header.offset();
+        }
         stepDown.heard(sender, header);
         exclusion.heard(sender, header);
     }

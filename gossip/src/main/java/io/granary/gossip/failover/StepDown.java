@@ -47,10 +47,15 @@ import java.util.Set;
  * write quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an
  * operator can decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
  * During such a wait, a replica without more data may take over after all: see {@link StandIn}.
+ *
+ * <p>TWO NODES OF THREE. Without a write quorum, a usual failover does not wait for a failed node either. So where the voters are named,
+ * this primary gives such a node up after a moment if a running one {@linkplain PingExtension.Vouched vouches} for its data.
  */
 public final class StepDown {
 
     private static final long AWAY_LEAST_MS = 60_000;
+    /** The nodes file may call a node failed that runs. It has this time to answer. */
+    private static final long AWAY_IF_VOUCHED_MS = 1000;
     private static final long COMPLAINT_MS = 10_000;
 
     private final ClusterState state;
@@ -70,6 +75,7 @@ public final class StepDown {
     private long askedFrom;
 
     private boolean heardPromise;
+    private boolean vouched;
     private boolean whole;
     private long sinceMs;
     private long complainedMs;
@@ -98,6 +104,7 @@ public final class StepDown {
         }
         state.data.fallBehind();
         answered.clear();
+        vouched = false;
         askedFrom = messages.sequence();
         sinceMs = state.nowMs;
         complainedMs = state.nowMs;
@@ -146,6 +153,7 @@ public final class StepDown {
         if (stamp == null || stamp.answered() > askedFrom && !stamp.sure()) {
             answered.add(sender);
         }
+        vouched |= heartbeat.extension(PingExtension.Vouched.class) != null;
         for (PingExtension extension : heartbeat.extensions()) {
             Node member = extension instanceof PingExtension.ShardMember(NodeId id) ? state.node(id) : null;
             if (member != null && member != state.myself && member.dataReceivedMs == 0) {
@@ -233,7 +241,8 @@ public final class StepDown {
 
     /** Whether a node has failed and stayed away for so long that this primary no longer waits for its data. */
     private boolean isLost(Node node) {
-        long awayMs = Math.max(4 * state.settings.nodeTimeoutMs(), AWAY_LEAST_MS);
+        long awayMs = vouched && node.dataReceivedMs == 0 ? AWAY_IF_VOUCHED_MS
+                : Math.max(4 * state.settings.nodeTimeoutMs(), AWAY_LEAST_MS);
         return node.isFailing() && !keepsAllWrites() && state.nowMs - Math.max(sinceMs, node.dataReceivedMs) > awayMs;
     }
 }

@@ -446,7 +446,8 @@ final class Reception {
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
                 case PingExtension.EventInterest told -> eventInterest = told.names();
                 case PingExtension.SharedVersion told -> sharedVersion = told.version();
-                case PingExtension.Granted _, PingExtension.OfOwners _, PingExtension.ShardMember _, PingExtension.HistoryEpoch _ -> {
+                case PingExtension.Granted _, PingExtension.OfOwners _, PingExtension.ShardMember _, PingExtension.HistoryEpoch _,
+                        PingExtension.Vouched _ -> {
                     // other steps handle these; grants and owners count in an old message, too
                 }
             }

@@ -94,6 +94,10 @@ public final class Node {
     /** The config epoch that the node had when it last said whether it is {@link #behind}. */
     public long behindEpoch;
 
+    /** When the node has last said that it serves as a primary, and its offset then; 0 if this process has not heard that. */
+    public long servedMs;
+    public long servedOffset;
+
     /** Whether the node was {@link #behind} and serves clients again, because no replica has more data. */
     public boolean waited;
 

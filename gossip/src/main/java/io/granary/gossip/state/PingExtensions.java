@@ -1,6 +1,7 @@
 package io.granary.gossip.state;
 
 import io.granary.gossip.ClientAddress;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.SlotGrant;
@@ -68,6 +69,9 @@ final class PingExtensions {
             extensions.add(new PingExtension.HistoryEpoch(state.myself.historyEpoch));
         }
         awaitedBy(receiver).forEach(member -> extensions.add(new PingExtension.ShardMember(member.id)));
+        if (receiver != null && receiver.behind && state.voters.list().isNamed() && vouchesFor(receiver)) {
+            extensions.add(new PingExtension.Vouched());
+        }
         extensions.addAll(blacklist.told());
         extensions.add(new PingExtension.ShardId(state.myself.shard()));
         return extensions;
@@ -87,6 +91,22 @@ final class PingExtensions {
         return receiver == null || !receiver.behind ? List.of() : state.nodes().stream()
                 .filter(node -> node != state.myself && !node.ownsSlots() && node != receiver && node.shard().equals(receiver.shard()))
                 .toList();
+    }
+
+    /**
+     * Whether a primary that has started again has all data that this node knows of. A replica can tell if it was in step with the former
+     * process. Another node can tell if that process has told it an offset after the rest of the shard had failed.
+     */
+    private boolean vouchesFor(Node primary) {
+        List<Node> others = awaitedBy(primary);
+        if (others.isEmpty() || others.stream().anyMatch(node -> node.hasMoreThan(primary))) {
+            return false;
+        }
+        if (state.myself.primary == primary) {
+            return state.data.replication().linked() && state.data.replication().synced() && primary.offset >= state.myself.offset;
+        }
+        return primary.offset >= primary.servedOffset
+                && others.stream().allMatch(node -> node.is(NodeFlag.FAIL) && node.failedMs < primary.servedMs);
     }
 
     private void addThoseOfValkey(List<PingExtension> extensions) {

@@ -282,6 +282,9 @@ public final class BusDecoder {
                 atLeast(NodeId.LENGTH, from, to);
                 return new PingExtension.ShardMember(id(in, from));
             }
+            case BusLayout.VOUCHED -> {
+                return new PingExtension.Vouched();
+            }
             case BusLayout.HISTORY_EPOCH -> {
                 atLeast(Long.BYTES, from, to);
                 return new PingExtension.HistoryEpoch(Math.max(ReplicationStatus.NO_EPOCH, in.getLong(from)));

@@ -88,6 +88,7 @@ public final class BusEncoder {
             case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
             case PingExtension.ShardMember _ -> NodeId.LENGTH;
             case PingExtension.HistoryEpoch _ -> Long.BYTES;
+            case PingExtension.Vouched _ -> 0;
             case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM_BYTES;
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
             case PingExtension.EventInterest interest -> Integer.BYTES + interest.names().length();
@@ -180,6 +181,7 @@ public final class BusEncoder {
                 case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
                 case PingExtension.ShardMember(NodeId id) -> putText(out, id.hex());
                 case PingExtension.HistoryEpoch(long epoch) -> out.putLong(epoch);
+                case PingExtension.Vouched _ -> { }
                 case PingExtension.ReturnedClaim claim -> putClaim(out, claim);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
                 case PingExtension.EventInterest(String names) -> putMeasured(out, names);
@@ -233,6 +235,7 @@ public final class BusEncoder {
             case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;
             case PingExtension.ShardMember _ -> BusLayout.SHARD_MEMBER;
             case PingExtension.HistoryEpoch _ -> BusLayout.HISTORY_EPOCH;
+            case PingExtension.Vouched _ -> BusLayout.VOUCHED;
             case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM;
             case PingExtension.Granted _ -> BusLayout.GRANTED;
             case PingExtension.EventInterest _ -> BusLayout.EVENT_INTEREST;

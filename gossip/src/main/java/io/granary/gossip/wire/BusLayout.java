@@ -141,6 +141,8 @@ final class BusLayout {
     static final int VOTER_MESSAGE = 0x4784;
     /** The extension contains a node ID and a shard ID. */
     static final int SHARD_OF = 0x4788;
+    /** The extension is empty. */
+    static final int VOUCHED = 0x4789;
 
     /** The extension contains a shard ID, an epoch in 8 bytes, and slots as in the header. */
     static final int RETURNED_CLAIM = 0x4782;

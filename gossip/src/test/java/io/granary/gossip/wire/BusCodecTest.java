@@ -75,6 +75,7 @@ final class BusCodecTest {
                         new PingExtension.SharedVersion("c0ffee"),
                         new PingExtension.VotingShards(-7),
                         new PingExtension.ShardOf(ONE, TWO.hex()),
+                        new PingExtension.Vouched(),
                         new PingExtension.KnownVoters(VoterList.FIRST.changingTo(List.of(ONE, TWO))),
                         new PingExtension.KnownVoters(new VoterList(9, List.of(ONE), List.of(TWO), true)),
                         new VoterMessage(VoterMessage.Kind.PROMISED, new VoterMessage.Ballot(2, ONE),

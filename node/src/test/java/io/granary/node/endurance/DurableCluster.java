@@ -288,8 +288,8 @@ final class DurableCluster implements AutoCloseable {
         await("the cluster is whole", this::isWhole);
         for (DurableNode node : members) {
             String counted = "write_quorum_replicas:" + node.view().replicasOf(node.id()).size();
-            await(node + " counts its replicas",
-                    () -> !node.view().myself().isPrimary() || node.ask("INFO", "replication").contains(counted));
+            await(node + " counts its replicas", () -> !node.view().myself().isPrimary()
+                    || node.ask("INFO", "replication").contains(counted) || node.ask("INFO", "promise").contains("write_quorum:no"));
         }
     }
 

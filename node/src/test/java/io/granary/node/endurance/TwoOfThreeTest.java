@@ -3,6 +3,8 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.FolderCopy;
 import java.io.IOException;
@@ -122,6 +124,52 @@ class TwoOfThreeTest {
         startAndWait();
     }
 
+    @Simulated
+    void withoutAQuorumTheOtherReplicaVouchesForThePrimary() throws IOException {
+        startWithoutQuorum(Shape.ONE_SHARD);
+        DurableCluster.fail(List.of(primary, third), true);
+        startAndServe(primary);
+        requireAllWrites();
+    }
+
+    @Simulated
+    void withoutAQuorumTheWitnessVouchesForThePrimary() throws IOException {
+        startWithoutQuorum(Shape.WITNESS);
+        replica.kill(true);
+        cluster.awaitAbsenceOf(List.of(replica));
+        writers.writeToEachSlot();
+        // the primary adds pings to its replication log
+        Pause.ms(11_000);
+        primary.kill(true);
+        startAndServe(primary);
+        requireAllWrites();
+    }
+
+    @Simulated
+    void withoutAQuorumTheWitnessDoesNotVouchForAnEmptyPrimary() throws IOException {
+        startWithoutQuorum(Shape.WITNESS);
+        replica.kill(true);
+        cluster.awaitAbsenceOf(List.of(replica));
+        primary.loseData();
+        startAndWait();
+    }
+
+    @Simulated
+    void withoutAQuorumAReplicaThatHasRestartedVouchesForNothing() throws IOException {
+        startWithoutQuorum(Shape.ONE_SHARD);
+        DurableCluster.fail(cluster.nodes(), true);
+        primary.loseData();
+        replica.loseData();
+        replica.start();
+        startAndWait();
+    }
+
+    private void startWithoutQuorum(Shape shape) throws IOException {
+        start(shape, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        cluster.awaitEqualReplicas();
+        Pause.ms(NODE_TIMEOUT_MS);
+    }
+
     /** Restarts the primary, then its successor, and then the replica. */
     private void restartInTurnWithout(DurableNode dead) throws IOException {
         lose(dead);
@@ -163,6 +211,7 @@ class TwoOfThreeTest {
         Pause.ms(2 * RECOVERY.toMillis());
         assertThat(cluster.running()).hasSize(2)
                 .allSatisfy(node -> assertThat(node.ask("SET", "{b}early", "1")).matches("(CLUSTERDOWN|MOVED) .*"));
+        assertThat(Reported.by(primary.port())).extracting(Reported::code).contains(ProblemCode.AWAITS_REPLICA.label());
         requireAllWrites();
     }
 
