@@ -4,7 +4,7 @@
  * Two nodes propose lists to three voters, with two ballots each. All nodes that begin the next version must begin it with the same list.
  *
  * Each answer is a step of its own, and any step may be left out. A question may be repeated, and a proposal may arrive at any later
- * time. A proposer may start again, and want another list. The model leaves out older files.
+ * time. A proposer may start again, and want another list. The model leaves out older files, and members that join.
  *
  * Each of these macros drops a rule, and the checker must then find two lists.
  * The Java test below a macro checks the same rule in the Java code.

@@ -115,7 +115,8 @@ final class Reception {
     void received(Link link, BusMessage message) {
         messages.count(message);
         Node sender = member(message.header());
-        if (sender != null && state.voters.list().isNamed() && !message.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
+        if (sender != null && state.voters.list().isNamed()
+                && (!message.header().has(BusHeader.COUNTS_NAMED_VOTERS) || voters.isOfAnotherCluster(sender, message))) {
             // gossip has brought a node that counts other majorities, and it is soon regarded as failed
             return;
         }
@@ -205,8 +206,11 @@ final class Reception {
         if (meet && !heartbeat.header().sender().equals(state.myself.id)) {
             membership.metBy(heartbeat, link);
         }
-        // with an answer, a refused node would regard itself as a member
-        if (membership.admits(heartbeat)) {
+        if (voters.fixesMembers()) {
+            // the stranger connects again with its next tick
+            links.close(link);
+        } else if (membership.admits(heartbeat)) {
+            // with an answer, a refused node would regard itself as a member
             messages.introduce(link, heartbeat.header());
         }
     }
@@ -220,6 +224,8 @@ final class Reception {
             if (links.isGone(node)) {
                 failures.refused(node);
             }
+        } else if (voters.fixesMembers()) {
+            links.close(link);
         } else if (membership.shakeHands(link, heartbeat)) {
             fromMember(link, node, heartbeat);
         }

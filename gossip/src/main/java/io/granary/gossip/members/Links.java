@@ -266,7 +266,7 @@ public final class Links {
         }
     }
 
-    void close(Link link) {
+    public void close(Link link) {
         if (links.remove(link.number) != null) {
             state.out.add(new Output.Close(link.number));
             detach(link);

@@ -17,8 +17,11 @@ import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,7 @@ public final class VoterChange {
     private final RemoteGrants grants;
     private final Runnable dropAnswers;
     private final VoterOrders orders;
+    private final Set<Node> warnedOf = Collections.newSetFromMap(new WeakHashMap<>());
 
     private VoterChoice choice;
     private @Nullable Transition transition;
@@ -105,6 +109,23 @@ public final class VoterChange {
             state.warning("CLUSTER VOTERS FORCE gives up all that only the silent nodes know. They must not start again with their files");
             announce(new VoterList(list.version() + FORCED_LEAP + state.random.nextInt(FORCED_LEAP), list.voters(), voters, true));
         }
+    }
+
+    /** Whether new members have to wait for the next version: see {@link VoterChoice}. */
+    public boolean fixesMembers() {
+        return choice.fixesMembers();
+    }
+
+    /** Whether a member has another list in this version. A node that has joined two clusters makes their nodes known to each other. */
+    public boolean isOfAnotherCluster(Node sender, BusMessage message) {
+        VoterList own = state.voters.list();
+        boolean other = message instanceof BusMessage.Heartbeat heartbeat && heartbeat.voters().version() == own.version()
+                && !heartbeat.voters().equals(own);
+        if (other && warnedOf.add(sender)) {
+            state.warning("Node " + sender + " is ignored, because it has other voters in the same version. If it belongs to another"
+                    + " cluster, remove it with CLUSTER FORGET");
+        }
+        return other;
     }
 
     /** To be called first for each message of a member. {@code news}: it is the newest one of its sender. */

@@ -1,6 +1,7 @@
 package io.granary.gossip.voters;
 
 import io.granary.gossip.Electorate;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.StoredVoters;
 import io.granary.gossip.VoterMessage;
@@ -9,11 +10,13 @@ import io.granary.gossip.VoterMessage.Kind;
 import io.granary.gossip.VoterMessage.Proposal;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.GossipSection;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Before that, the proposer checks that the members reach the new voters, because a node stops serving without them. A node that has
  * accepted a list and hears no result proposes it itself. Otherwise that list might surprise the next operator weeks later.
+ *
+ * <p>WHILE THE OWNERS VOTE, all members accept, but two groups of nodes may just be meeting. So a node accepts only when its handshakes are
+ * over, names its members to the proposer, and completes no further handshake in this version. The nodes that choose a list then know no
+ * other node that could choose a second one.
  */
 final class VoterChoice {
 
@@ -62,6 +69,10 @@ final class VoterChoice {
 
     @Nullable Proposal accepted() {
         return accepted;
+    }
+
+    boolean fixesMembers() {
+        return accepted != null && !state.voters.list().isNamed();
     }
 
     void told(Link link, Node sender, VoterMessage message) {
@@ -99,15 +110,23 @@ final class VoterChoice {
         return state.data.mayVote() && votes.canBeStored();
     }
 
+    private boolean mayAccept() {
+        return accepted != null || state.voters.list().isNamed() || state.nodes().stream().noneMatch(node -> node.is(NodeFlag.HANDSHAKE));
+    }
+
     /** Answers PREPARE, which has no proposal, or ACCEPT. */
     private void asked(Link link, Ballot ballot, @Nullable Proposal proposal) {
         if (promised.isAbove(ballot)) {
             messages.send(link, new VoterMessage(Kind.OUTBID, promised, null));
-        } else if (remembers()) {
+        } else if (remembers() && (proposal == null || mayAccept())) {
             yieldTo(ballot);
             if (proposal != null && !proposal.equals(accepted)) {
                 accepted = proposal;
                 state.changedDurably();
+            }
+            if (fixesMembers()) {
+                Answers.members(state).stream().filter(node -> node != state.myself)
+                        .gather(Gatherers.windowFixed(GossipSection.ENTRIES_LIMIT)).forEach(some -> messages.report(link, some));
             }
             messages.send(link, new VoterMessage(proposal == null ? Kind.PROMISED : Kind.ACCEPTED, ballot, accepted));
         }
@@ -194,7 +213,7 @@ final class VoterChoice {
         if (open.kind == Kind.CHECK ? canWorkWith(open.proposal.voters()) : state.out.isStored(open.storedFrom) && remembers()) {
             open.answers.add(state.myself);
         }
-        return open.kind == Kind.CHECK ? awaited().isEmpty() : open.answers.speakFor(state.voters.list().voters());
+        return open.kind == Kind.CHECK ? awaited().isEmpty() : mayAccept() && open.answers.speakFor(state.voters.list().voters());
     }
 
     /** The nodes that have not answered, and the absent voters of an accepted list. */

@@ -78,6 +78,10 @@ final class Simulation {
         invariants.add(invariant);
     }
 
+    void remove(Class<? extends Invariant> kind) {
+        invariants.removeIf(kind::isInstance);
+    }
+
     long startMs() {
         return START_MS;
     }
