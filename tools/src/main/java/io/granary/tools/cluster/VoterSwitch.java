@@ -95,8 +95,7 @@ public final class VoterSwitch {
             Survey now = Survey.spreadingFrom(survey.answering().stream().map(NodeReport::address).toList(), access).members();
             List<NodeReport> behind = survey.answering().stream()
                     .filter(node -> now.find(node.id()).filter(again -> has(again, ids)).isEmpty()).toList();
-            // a node is down until it reaches most of the new voters
-            if (behind.isEmpty() && (now.healthy() || !survey.healthy() || deadline.passed())) {
+            if (behind.isEmpty()) {
                 return now;
             }
             if (deadline.passed()) {
