@@ -1,6 +1,7 @@
 package io.granary.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Output;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which saves of nodes.conf are synced, and which are only written. */
+/** Which saves of nodes.conf are synced, which are only written, and which files a node starts with. */
 class NodesFileStoreTest {
 
     private record Ended(long generation, IOException failure) {}
@@ -199,5 +200,22 @@ class NodesFileStoreTest {
         writes.release(10);
         assertThat(next()).isEqualTo(new Ended(2, null));
         assertThat(copyAtNextSave()).isEqualTo("generation 2");
+    }
+
+    @Test
+    void aWitnessDoesNotStartWithSlotsOrWithAPrimary() throws IOException {
+        String file = """
+                %s 127.0.0.1:7000@17000 myself,%%s
+                %s 127.0.0.1:7001@17001 master - 0 0 2 connected 1
+                vars currentEpoch 2 lastVoteEpoch 0
+                """.formatted("a".repeat(40), "b".repeat(40));
+        GossipSettings witness = GossipSettings.onPort(7000).asWitness();
+        for (String role : List.of("master - 0 0 1 connected 0", "slave " + "b".repeat(40) + " 0 0 2 connected")) {
+            Files.writeString(folder.resolve("nodes.conf"), file.formatted(role));
+            assertThatIOException().isThrownBy(() -> store.load(witness, new Random(1)))
+                    .withMessageStartingWith("cluster-witness yes needs a node without slots and without a primary");
+        }
+        Files.writeString(folder.resolve("nodes.conf"), file.formatted("master - 0 0 1 connected"));
+        assertThat(store.load(witness, new Random(1)).myself().hex()).isEqualTo("a".repeat(40));
     }
 }

@@ -7,6 +7,7 @@ import static io.granary.node.problem.Effect.NO_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Problems;
@@ -273,6 +274,17 @@ class ClusterProblemsTest {
         assertThat(primary.accepts("CONFIG", "SET", "timeout", "1000")).isTrue();
         awaitProblem(cluster.p2, ProblemCode.SHARED_STATE_UNSAVED, AT_RISK);
         cluster.p2.disk().full(false);
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aChangeOfTheVotersNamesTheNodeThatItWaitsFor() {
+        Thread.startVirtualThread(() -> primary.setsVoters(List.of(primary, cluster.p2, cluster.p3)));
+        DurableCluster.awaitLogged("The voters change to", 0);
+        cluster.cutOff(replica, true);
+        Pause.ms(10_000);
+        assertThat(awaitProblem(primary, ProblemCode.VOTERS_CHANGING, AT_RISK).nodes()).containsExactly(address(replica));
+        cluster.cutOff(replica, false);
         awaitNoProblem();
     }
 

@@ -53,6 +53,20 @@ class HangingDiskTest {
         goesOnWithout(primary, replica);
     }
 
+    /** The replica and the witness are a majority without the vote that the primary cannot store. */
+    @Simulated
+    @Tag("system")
+    void theOnlyPrimaryHandsOverIfTheVotersAreNamed() throws IOException {
+        cluster = Shape.WITNESS.start(NODE_TIMEOUT_MS);
+        primary = cluster.p1;
+        replica = cluster.nodes().get(1);
+        writers = new KeyWriters(cluster);
+        writers.trickle();
+        primary.disk().hang(false);
+        assertThat(msUntilTakeOver()).isLessThan(2L * NODE_TIMEOUT_MS);
+        goesOnWithout(primary, replica);
+    }
+
     /** Without a sync for each write, the event loop writes to the file itself. */
     @Simulated
     void aPrimaryWhoseEventLoopWaitsForTheDiskIsReplaced() throws IOException {
