@@ -18,7 +18,7 @@ final class ExclusionModelTest {
     Path folder;
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void noReplicaIsElectedWithoutAnAcknowledgedWrite() throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireNoViolation();
     }
@@ -31,7 +31,7 @@ final class ExclusionModelTest {
     }
 
     @Test
-    @Tag("soak")
+    @Tag("system")
     void aChangeOfTheSetNeedsNoVoter() throws IOException, InterruptedException {
         new Spin("counted-sets.pml", folder).requireNoViolation();
     }
