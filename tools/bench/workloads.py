@@ -30,6 +30,7 @@ class Row:
     scraped: bool = False       # the metrics are fetched in each turn
     warms_alone: bool = False   # the setting has code that runs once for all clients that are ready
     waits: bool = False         # the clients of other servers end each pipeline with WAIT
+    in_vain: bool = False       # the writes change nothing, so the row counts in no mean
 
 
 SCRIPTS = {}
@@ -132,14 +133,14 @@ TABLES = {
         Row("INCR", "INCR app:count:KEY", "INCR app:count:KEY"),
         Row("MGET of 10 keys", "MGET " + " ".join(TEN_KEYS), "MSET " + " ".join(f"{key} {VALUE}" for key in TEN_KEYS), keys=20_000),
         Row("EXPIRE", "EXPIRE app:key:KEY 900", f"{SET} EX 600"),
-        Row("SETBIT of bits that are set", "SETBIT app:bits:KEY 77 1", "SETBIT app:bits:KEY 77 1"),
-        Row("PFADD of known elements", "PFADD app:visitors KEY", "PFADD app:visitors KEY"),
+        Row("SETBIT of bits that are set", "SETBIT app:bits:KEY 77 1", "SETBIT app:bits:KEY 77 1", in_vain=True),
+        Row("PFADD of known elements", "PFADD app:visitors KEY", "PFADD app:visitors KEY", in_vain=True),
         Row("HSET of 4 fields, small hashes", SMALL_HASH, SMALL_HASH, keys=50_000),
         Row("HGETALL, small hashes", "HGETALL app:user:KEY", SMALL_HASH, keys=50_000),
         Row("HINCRBY, small hashes", "HINCRBY app:user:KEY visits 1", SMALL_HASH, keys=50_000),
         Row("HGET, hashes of 100 fields", "HGET app:user:KEY field:050", LONGER_HASH, keys=1000),
         Row("HSET, large hash", LARGE_HASH, LARGE_HASH),
-        Row("SADD of known members, large set", LARGE_SET, LARGE_SET),
+        Row("SADD of known members, large set", LARGE_SET, LARGE_SET, in_vain=True),
         Row("SISMEMBER, large set", "SISMEMBER app:set member:KEY", LARGE_SET),
         Row("ZADD, sorted sets of 60", "ZADD app:ranking:KEY ANY member:ANY", keys=60),
         Row("ZADD of fractions, sorted sets of 60", "ZADD app:ranking:KEY 0.DIGITS member:ANY", keys=60),
