@@ -53,4 +53,25 @@ class SleepReportTest {
     void anEventLoopWithoutWorkSleepsAndItsThreadLearnsOfIt() throws Exception {
         assertThat(look(0, false)).isEqualTo(new Outcome(SelectStrategy.SELECT, 1));
     }
+
+    @Test
+    void aCalmEventLoopRarelyChecksItsSocketsUntilSeveralAreReady() throws Exception {
+        int turns = SleepReport.CALM_TURNS;
+        assertThat(checksIn(turns, 0, false)).isEqualTo(turns);
+        assertThat(checksIn(10 * turns, 0, false)).isEqualTo(10);
+        assertThat(checksIn(turns + 1, 0, true)).as("with tasks").isEqualTo(turns + 1);
+        assertThat(checksIn(turns, 2, false)).isOne();
+        assertThat(checksIn(10 * turns, 2, false)).isEqualTo(10 * turns);
+    }
+
+    private int checksIn(int turns, int ready, boolean hasTasks) throws Exception {
+        AtomicInteger checks = new AtomicInteger();
+        for (int i = 0; i < turns; i++) {
+            strategy.calculateStrategy(() -> {
+                checks.incrementAndGet();
+                return ready;
+            }, hasTasks);
+        }
+        return checks.get();
+    }
 }
