@@ -18,6 +18,10 @@ final class LogSender {
     /** A round ends with the block that reaches this length, in bytes. */
     private static final int ROUND_BYTES = 512 * 1024;
 
+    /** A full round does not wait for other clients. Its bytes would leave the processor's cache, and the log would need new pages. */
+    static final int PROMPT_BYTES = ROUND_BYTES;
+    static final int PROMPT_BYTES_MAX = 2 * ROUND_BYTES;
+
     private final Acknowledgements acknowledgements;
     private final SyncCounts counts;
     private final Channel channel;
@@ -79,10 +83,13 @@ final class LogSender {
     /**
      * Checks for new bytes if this sender is idle. Any thread may call this. If there is nothing new, it costs a few reads.
      *
-     * @param first whether to send at once if the event loop is not busy. Then the replica gets a write before the client gets its
-     *     reply, so a read on the replica finds the write. The caller must hold no lock
+     * @param first whether to send at once if the event loop is not busy, or if many bytes are new. Then the replica gets a write
+     *     before the client gets its reply, so a read on the replica finds the write. The caller must hold no lock
      */
     void wake(boolean first) {
+        if (first && hasFreshRound() && channel.eventLoop().inEventLoop()) {
+            send();
+        }
         boolean more = idle.get() && (behind() > 0 || acknowledgements.asks());
         if (more && idle.compareAndSet(true, false)) {
             if (first && channel.eventLoop().inEventLoop() && gathering.isCalm()) {
@@ -91,6 +98,12 @@ final class LogSender {
                 sendSoon();
             }
         }
+    }
+
+    /** A replica that is far behind gets its rounds in tasks. Otherwise each reply would wait for one. */
+    private boolean hasFreshRound() {
+        long bytes = behind();
+        return bytes >= PROMPT_BYTES && bytes <= PROMPT_BYTES_MAX;
     }
 
     /** Any thread may call this. */
@@ -119,7 +132,7 @@ final class LogSender {
             }
             return;
         }
-        if (to > from && !acknowledgements.askedBetween(from, to)) {
+        if (mayGather(from, to)) {
             gathering.begin();
         }
         int round = part.readableBytes();
@@ -138,6 +151,10 @@ final class LogSender {
         } else {
             flushed.addListener(_ -> sent(from, bytes));
         }
+    }
+
+    private boolean mayGather(long from, long to) {
+        return to > from && to - from < PROMPT_BYTES && !acknowledgements.askedBetween(from, to);
     }
 
     private void sent(long from, int bytes) {

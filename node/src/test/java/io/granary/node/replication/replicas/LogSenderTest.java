@@ -11,12 +11,16 @@ import io.granary.node.spool.TestSpools;
 import io.granary.node.system.Clock;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @ExtendWith(GenerousWaits.class)
 @EnabledOnOs(OS.LINUX)
@@ -89,5 +93,32 @@ class LogSenderTest {
         });
         assertThat(connection.gathers()).isFalse();
         assertThat(connection.received(3)).isEqualTo("aaa");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LogSender.PROMPT_BYTES, LogSender.PROMPT_BYTES_MAX})
+    void aBusyEventLoopSendsManyNewBytesAtOnce(int length) throws Exception {
+        assertThat(sentAtOnceOf(length)).isGreaterThanOrEqualTo(LogSender.PROMPT_BYTES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LogSender.PROMPT_BYTES - 1, LogSender.PROMPT_BYTES_MAX + 1})
+    void aBusyEventLoopLeavesFewBytesAndALongBacklogToATask(int length) throws Exception {
+        assertThat(sentAtOnceOf(length)).isZero();
+    }
+
+    /** Two clients write in one turn of the event loop. */
+    private long sentAtOnceOf(int length) throws Exception {
+        List<String> writes = List.of("a", "b".repeat(length - 1));
+        AtomicLong sent = new AtomicLong();
+        connection.run(() -> {
+            for (String write : writes) {
+                log.append(write.getBytes(StandardCharsets.US_ASCII));
+                sender.wake(true);
+            }
+            sent.set(length - sender.behind());
+        });
+        assertThat(connection.received(length)).isEqualTo(String.join("", writes));
+        return sent.get();
     }
 }
