@@ -268,6 +268,19 @@ public final class ReplyBuffer implements AutoCloseable {
         }
     }
 
+    /** Removes the whole content, which must be short, and returns a copy of it. */
+    public byte[] takeBytes() {
+        byte[] bytes = new byte[Math.toIntExact(size())];
+        int at = 0;
+        for (ByteBuf each : full) {
+            each.getBytes(0, bytes, at, each.writerIndex());
+            at += each.writerIndex();
+        }
+        MemorySegment.copy(segment, BYTE, 0, bytes, at, position);
+        rewind(0);
+        return bytes;
+    }
+
     /** Moves the whole content to another buffer. */
     public void moveTo(ReplyBuffer other) {
         for (ByteBuf each : full) {

@@ -222,6 +222,10 @@ public final class ReplyWriter {
 
     /** As {@link #raw(byte[])}. The buffer does not change. */
     public void raw(ByteBuf encoded) {
+        if (encoded.hasArray()) {
+            out.put(encoded.array(), encoded.arrayOffset() + encoded.readerIndex(), encoded.readableBytes());
+            return;
+        }
         for (ByteBuffer part : encoded.nioBuffers()) {
             out.put(MemorySegment.ofBuffer(part), 0, part.remaining());
         }

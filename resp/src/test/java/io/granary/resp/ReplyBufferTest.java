@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -12,6 +13,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplyBufferTest {
 
@@ -38,6 +41,16 @@ class ReplyBufferTest {
         assertThat(Written.drain(buffer)).isEqualTo(text);
         assertThat(buffer.size()).isZero();
         assertThat(Written.drain(buffer)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5, ReplyBuffer.CHUNK_BYTES + 1})
+    void aCopyOfTheContentLeavesTheBufferEmpty(int length) {
+        String text = letters(length);
+        put(text);
+        assertThat(buffer.takeBytes()).asString(StandardCharsets.US_ASCII).isEqualTo(text);
+        put("next");
+        assertThat(Written.drain(buffer)).isEqualTo("next");
     }
 
     @Test

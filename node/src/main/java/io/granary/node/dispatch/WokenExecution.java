@@ -13,6 +13,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.KeyWait;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -27,6 +28,9 @@ public final class WokenExecution {
 
     /** The offset of a command that has changed nothing. */
     public static final long NO_WRITE = -1;
+
+    /** A reply up to this length is copied, so that it does not take a whole chunk with it. */
+    private static final int SHORT_REPLY_BYTES = 1024;
 
     private final DispatchServices services;
     private final UnitLog log;
@@ -121,6 +125,9 @@ public final class WokenExecution {
 
     /** Takes the encoded reply of the latest command. */
     public List<ByteBuf> takeReply() {
+        if (replies.size() <= SHORT_REPLY_BYTES) {
+            return List.of(Unpooled.wrappedBuffer(replies.takeBytes()));
+        }
         List<ByteBuf> chunks = new ArrayList<>(1);
         replies.drain(chunks::add);
         replies.reuse();

@@ -1,5 +1,8 @@
 package io.granary.slots.keyspace;
 
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 
@@ -12,16 +15,19 @@ public record ReadyKey(SlotStore store, ByteBuffer name) {
      * @param waitsOn runs the command of a client. Returns true if the client still waits. Otherwise it has called {@link
      *     ClientsOfKeys#stopAwaiting}
      */
+    @SuppressWarnings("ByteBufferBackingArray") // the name wraps a whole array
     public void serve(long nowMs, Predicate<KeyWaiter> waitsOn) {
         BlockingKeys waiting = store.clients().waiting();
         if (waiting != null) {
-            waiting.serve(name, demand -> concerns(demand, nowMs), waitsOn);
+            try (Arena arena = Arena.ofConfined()) {
+                MemorySegment key = arena.allocateFrom(ValueLayout.JAVA_BYTE, name.array());
+                long hash = store.hashOf(key, 0, name.capacity());
+                waiting.serve(name, demand -> concerns(store.find(key, 0, name.capacity(), hash), demand, nowMs), waitsOn);
+            }
         }
     }
 
-    @SuppressWarnings("ByteBufferBackingArray") // the name wraps a whole array
-    private boolean concerns(Demand demand, long nowMs) {
-        long record = store.find(name.array());
+    private boolean concerns(long record, Demand demand, long nowMs) {
         if (record == SlotStore.NONE) {
             return demand.endsWithoutValue();
         }
