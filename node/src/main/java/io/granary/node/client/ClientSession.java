@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@link SessionOutput}, or are withheld. {@link Suspension} knows why the client has to wait, and {@link LastRequests} what still runs
  * when the client has closed the connection.
  */
-public final class ClientSession extends ClientState {
+public final class ClientSession extends ClientState implements LoopBuffers.Room {
 
     /** The session stops running requests when more bytes of replies than this wait for a slow client. */
     public static final int PENDING_REPLY_BYTES_MAX = 64 * 1024 * 1024;
@@ -183,8 +183,8 @@ public final class ClientSession extends ClientState {
         }
     }
 
-    /** See {@link SessionInput#room}. */
-    @Nullable ByteBuf roomForRead() {
+    @Override
+    public @Nullable ByteBuf roomForRead() {
         return input == null ? null : input.room();
     }
 

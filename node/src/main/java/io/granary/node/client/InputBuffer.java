@@ -20,6 +20,12 @@ public final class InputBuffer {
     /** A buffer above this size is replaced by a smaller one when it holds only a few bytes. */
     private static final int ROOMY_BYTES = 1024 * 1024;
 
+    /** The most bytes for which the input buffer makes room before they have arrived. */
+    private static final int LARGE_READ_BYTES = 4 * LoopBuffers.READ_BYTES;
+
+    /** The room for the options after a large value, such as an expiry. Without it, the buffer would grow for them. */
+    private static final int OPTIONS_BYTES = 1024;
+
     private final ByteBufAllocator allocator;
     private @Nullable ByteBuf bytes;
     /** The room after the bytes, while a read may fill it. */
@@ -64,23 +70,28 @@ public final class InputBuffer {
         to += length;
     }
 
-    /** Gives this buffer, which is empty, room for so many bytes. */
-    void reserve(int capacity) {
-        moveTo(capacity);
+    /** Gives this buffer, which is empty, room for the beginning of a request and for the next read. */
+    public void reserve(int arrivedBytes, long missingBytes) {
+        moveTo(arrivedBytes + Math.max(expected(missingBytes), LoopBuffers.READ_BYTES));
+    }
+
+    private static int expected(long missingBytes) {
+        return (int) Math.min(missingBytes + OPTIONS_BYTES, LARGE_READ_BYTES);
     }
 
     /** Makes room after the bytes, and returns it for one read. The caller releases it, after {@link #takeBack} if it has read. */
-    ByteBuf lend(int leastBytes, int mostBytes) {
-        makeRoom(leastBytes);
+    public ByteBuf lend(long missingBytes) {
+        int expected = expected(missingBytes);
+        makeRoom(expected);
         ByteBuf held = Objects.requireNonNull(bytes);
         // Netty reuses the objects of retained slices, so a later read could be mistaken for this one.
-        lent = held.slice(to, Math.min(held.capacity() - to, mostBytes)).clear().retain();
+        lent = held.slice(to, Math.min(held.capacity() - to, Math.max(expected, LoopBuffers.READ_BYTES))).clear().retain();
         return lent;
     }
 
     /** Appends the bytes of a read, if they are in the room that {@link #lend} has returned. Returns whether this is the case. */
     @SuppressWarnings("ReferenceEquality") // buffers with the same content are equal
-    boolean takeBack(ByteBuf read) {
+    public boolean takeBack(ByteBuf read) {
         if (read != lent) {
             return false;
         }

@@ -13,7 +13,7 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two buffers of an event loop. All its connections read into the same input buffer and write their replies into the same
+ * The buffers of an event loop. All its connections read into the same input buffer and write their replies into the same
  * reply buffer, one connection after the other. Each read is consumed before the next one begins, so no read allocates memory.
  * A connection copies bytes that it cannot use yet into its own {@link InputBuffer}, and reads the rest of a large request there.
  *
@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 public final class LoopBuffers implements AutoCloseable {
 
     /** What one read into the buffer of the event loop takes from a socket at the most, in bytes. */
-    static final int READ_BYTES = 64 * 1024;
+    public static final int READ_BYTES = 64 * 1024;
+
+    /** The same for a client that sends large values. */
+    static final int WIDE_READ_BYTES = 5 * READ_BYTES;
 
     /** What one read takes if the connection does not share the buffer of the event loop. */
     private static final int OWN_READ_BYTES = 16 * 1024;
@@ -41,6 +44,10 @@ public final class LoopBuffers implements AutoCloseable {
     private final MemorySegment inputSegment;
     private final ReplyBuffer replies;
     private final ReplyWriter writer;
+
+    /** Null until a client sends large values. */
+    private @Nullable ByteBuf wideInput;
+    private MemorySegment wideSegment = MemorySegment.NULL;
     /** How long the requests took that were read from the current socket. */
     private long workedNanos;
 
@@ -61,10 +68,24 @@ public final class LoopBuffers implements AutoCloseable {
     /**
      * Lets a connection read into the buffer of this event loop.
      *
-     * @param session has room for the rest of a large request; null if the connection is not that of a client
+     * @param room has memory for the rest of a large request; null if all reads use the buffer of the event loop
      */
-    public RecvByteBufAllocator shared(@Nullable ClientSession session) {
-        return new SharedReads(this, session);
+    public RecvByteBufAllocator shared(@Nullable Room room) {
+        return new SharedReads(this, room);
+    }
+
+    /** Gives a connection another {@link Room}, unless its reads have buffers of their own. */
+    public void useRoom(ChannelConfig connection, Room room) {
+        if (connection.getRecvByteBufAllocator() instanceof SharedReads) {
+            connection.setRecvByteBufAllocator(shared(room));
+        }
+    }
+
+    /** Chooses the memory into which a connection reads. */
+    public interface Room {
+
+        /** The memory for the next read, which its reader releases; null if the read goes into the buffer of the event loop. */
+        @Nullable ByteBuf roomForRead();
     }
 
     /** Gives each read of a connection a buffer of its own, which a handler may keep or pass on. */
@@ -79,6 +100,15 @@ public final class LoopBuffers implements AutoCloseable {
         }
     }
 
+    /** A shared buffer of {@link #WIDE_READ_BYTES} for the next read, which its reader releases. */
+    ByteBuf wideRoom() {
+        if (wideInput == null) {
+            wideInput = allocator.directBuffer(WIDE_READ_BYTES, WIDE_READ_BYTES);
+            wideSegment = MemorySegment.ofBuffer(wideInput.nioBuffer(0, WIDE_READ_BYTES));
+        }
+        return wideInput.clear().retain();
+    }
+
     /** Where in {@link #segmentOf} the unread bytes of a read will begin. */
     public int indexOf(ByteBuf read) {
         return read == input ? read.readerIndex() : 0;
@@ -87,6 +117,9 @@ public final class LoopBuffers implements AutoCloseable {
     /** The bytes of a read, from the beginning of the segment on, until the next read. */
     public MemorySegment segmentOf(ByteBuf read) {
         if (read != input) {
+            if (read == wideInput) {
+                return wideSegment;
+            }
             input.clear().writeBytes(read);
         }
         return inputSegment;
@@ -116,10 +149,13 @@ public final class LoopBuffers implements AutoCloseable {
     @Override
     public void close() {
         input.release();
+        if (wideInput != null) {
+            wideInput.release();
+        }
         replies.close();
     }
 
-    private record SharedReads(LoopBuffers buffers, @Nullable ClientSession session) implements RecvByteBufAllocator {
+    private record SharedReads(LoopBuffers buffers, @Nullable Room room) implements RecvByteBufAllocator {
 
         @Override
         public ExtendedHandle newHandle() {
@@ -127,7 +163,7 @@ public final class LoopBuffers implements AutoCloseable {
         }
 
         ByteBuf next() {
-            ByteBuf own = session == null ? null : session.roomForRead();
+            ByteBuf own = room == null ? null : room.roomForRead();
             return own == null ? buffers.input.clear().retain() : own;
         }
     }

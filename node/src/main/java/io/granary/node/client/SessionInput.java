@@ -13,18 +13,15 @@ import org.jspecify.annotations.Nullable;
  * read its replies. Only the event loop of the connection uses this class, except for the numbers that CLIENT LIST reads.
  *
  * <p>If a request is incomplete after a full read, the next reads go straight into the input buffer ({@link #room}). So most of a large
- * value is copied only once, into its record.
+ * value is copied only once, into its record. After such a request, the client's next reads are wide enough to take another one whole.
  */
 final class SessionInput {
 
     /** The session stops reading from a client that waits for a reply after this many bytes of further requests. */
     private static final int READ_AHEAD_BYTES = 64 * 1024;
 
-    /** The most bytes for which the input buffer makes room before they have arrived. */
-    private static final int LARGE_READ_BYTES = 4 * LoopBuffers.READ_BYTES;
-
-    /** The room for the options after a large value, such as an expiry. Without it, the buffer would grow for them. */
-    private static final int OPTIONS_BYTES = 1024;
+    /** How many reads are wide after a large request. Short requests keep short reads, so that other clients get their turn soon. */
+    static final int WIDE_READS = 16;
 
     private final ClientSession session;
     private final RequestRunner runner;
@@ -34,6 +31,7 @@ final class SessionInput {
     private int runningBytes;
     /** Whether the latest read, with the bytes that waited before it, was as large as the buffer of the event loop. */
     private boolean large;
+    private int wideReadsLeft;
     /** The memory of the client's buffers at the last call of {@link #growthOfBuffers}. */
     private long countedBytes;
 
@@ -60,7 +58,7 @@ final class SessionInput {
             int used = run(segment, 0, length);
             if (used < length && !session.closing()) {
                 if (expectsMuch()) {
-                    waiting.reserve(length - used + Math.max(expectedBytes(), LoopBuffers.READ_BYTES));
+                    waiting.reserve(length - used, session.decoder().missing());
                 }
                 waiting.append(segment, used, length - used);
             }
@@ -77,22 +75,22 @@ final class SessionInput {
         }
     }
 
-    /** The memory for the next read, which its reader releases; null if the read goes into the buffer of the event loop. */
+    /** See {@link LoopBuffers.Room}. */
     @Nullable ByteBuf room() {
-        if (waiting.isEmpty() || !expectsMuch()) {
+        if (!waiting.isEmpty()) {
+            return expectsMuch() ? waiting.lend(session.decoder().missing()) : null;
+        }
+        if (wideReadsLeft == 0) {
             return null;
         }
-        int expected = expectedBytes();
-        return waiting.lend(expected, Math.max(expected, LoopBuffers.READ_BYTES));
+        wideReadsLeft--;
+        // A request that arrives in one read does not ask the memory budget.
+        return session.mayRun() && !session.ofPrimary() && !session.registry().isLowOnMemory() ? buffers.wideRoom() : null;
     }
 
     /** Whether the bytes that wait are an incomplete request of a client that sends much. Another handler reads for a primary. */
     private boolean expectsMuch() {
         return large && session.mayRun() && !session.ofPrimary();
-    }
-
-    private int expectedBytes() {
-        return (int) Math.min(session.decoder().missing() + OPTIONS_BYTES, LARGE_READ_BYTES);
     }
 
     /** Runs requests that have waited. */
@@ -111,12 +109,22 @@ final class SessionInput {
         registry.running(session);
         runningBytes = to - from;
         session.decoder().limits(registry.limits(session.authenticated()));
+        long commandsBefore = session.profile().commands();
         try {
-            return runner.run(session, segment, from, to);
+            int used = runner.run(session, segment, from, to);
+            if (used - from > LoopBuffers.READ_BYTES) {
+                chooseReads(used - from, session.profile().commands() - commandsBefore);
+            }
+            return used;
         } finally {
             running = false;
             registry.running(null);
         }
+    }
+
+    private void chooseReads(int bytes, long commands) {
+        boolean fewAndLarge = commands > 0 && bytes > commands * LoopBuffers.READ_BYTES;
+        wideReadsLeft = fewAndLarge && bytes <= LoopBuffers.WIDE_READ_BYTES ? WIDE_READS : 0;
     }
 
     private void releaseIfClosing() {

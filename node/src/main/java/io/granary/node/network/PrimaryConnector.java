@@ -61,7 +61,9 @@ public final class PrimaryConnector {
         channel.pipeline().addLast(session);
         session.followPrimary();
         registry.addPrimary(session);
-        return new PrimarySession(session, loop.buffers(), new InputBuffer(channel.alloc()), stream(session, follower));
+        PrimarySession primary = new PrimarySession(session, loop.buffers(), new InputBuffer(channel.alloc()), stream(session, follower));
+        loop.buffers().useRoom(channel.config(), primary);
+        return primary;
     }
 
     /** In cluster mode, other event loops help to apply the stream. */

@@ -7,12 +7,13 @@ import io.granary.node.dispatch.AppliedStream;
 import io.granary.node.dispatch.StreamException;
 import io.netty.buffer.ByteBuf;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This node's end of the stream from its primary. It keeps received bytes until they are complete units. The event loop of the
  * connection then applies them in place. CLIENT LIST shows the session with the flag M.
  */
-public final class PrimarySession {
+public final class PrimarySession implements LoopBuffers.Room {
 
     /** After a shorter read, the socket is probably empty. */
     private static final int LARGE_READ_BYTES = 8 * 1024;
@@ -43,9 +44,27 @@ public final class PrimarySession {
         if (length < LARGE_READ_BYTES || input.size() >= stream.wantedBytes() - length) {
             return false;
         }
-        int from = buffers.indexOf(bytes);
-        input.append(buffers.segmentOf(bytes), from, length);
+        keep(bytes);
         return true;
+    }
+
+    /** Bytes that follow kept ones are read to their place, so that they need no copy. */
+    @Override
+    public @Nullable ByteBuf roomForRead() {
+        return input.isEmpty() ? null : input.lend(missingBytes());
+    }
+
+    /** More than the present request is on its way, as a rule. */
+    private long missingBytes() {
+        return Math.max(session.decoder().missing(), LoopBuffers.READ_BYTES);
+    }
+
+    private void keep(ByteBuf bytes) {
+        if (!input.takeBack(bytes)) {
+            int length = bytes.readableBytes();
+            int from = buffers.indexOf(bytes);
+            input.append(buffers.segmentOf(bytes), from, length);
+        }
     }
 
     /** Applies the units that are complete with these bytes, from their reader index on. The caller releases the buffer. */
@@ -61,16 +80,17 @@ public final class PrimarySession {
 
     private void apply(ByteBuf bytes) throws StreamException {
         int length = bytes.readableBytes();
-        int from = buffers.indexOf(bytes);
-        MemorySegment segment = buffers.segmentOf(bytes);
         if (input.isEmpty()) {
+            int from = buffers.indexOf(bytes);
+            MemorySegment segment = buffers.segmentOf(bytes);
             int used = stream.apply(segment, from, from + length);
             if (used < from + length) {
+                input.reserve(from + length - used, missingBytes());
                 input.append(segment, used, from + length - used);
             }
         } else {
             requireRoom(length);
-            input.append(segment, from, length);
+            keep(bytes);
             input.consumeTo(stream.apply(input.segment(), input.from(), input.to()));
             input.shrink();
         }

@@ -10,6 +10,8 @@ import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.cluster.MadeUpView;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.process.MemoryPart;
+import io.granary.resp.ReplyBuffer;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Command;
@@ -21,6 +23,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -227,6 +230,66 @@ class ClientSessionTest {
             assertThat(peer.session().inputBytes()).isEqualTo(1);
             assertThat(peer.session().inputCapacity()).isLessThan(64 * 1024);
             assertThat(peer.send("1\r\n$4\r\nPING\r\n")).isEqualTo("+PONG\r\n");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LoopBuffers.READ_BYTES + 1, LoopBuffers.WIDE_READ_BYTES})
+    void afterALargeValueTheNextOneTakesOneRead(int requestBytes) {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            Peer peer = loop.connect();
+            peer.send(setOf(requestBytes, "a"));
+            String next = setOf(requestBytes, "b");
+            assertThat(peer.read(next, 0)).isEqualTo(requestBytes);
+            assertThat(peer.send(request("GET", "k"))).isEqualTo("+OK\r\n" + next.substring(next.lastIndexOf('$')));
+        }
+    }
+
+    @Test
+    void readsAreShortAgainAfterShortRequestsOrALargerValue() {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            String large = setOf(200_000, "a");
+            for (List<String> between : List.of(Collections.nCopies(SessionInput.WIDE_READS, request("PING")),
+                    List.of(request("PING").repeat(5000)), List.of(setOf(LoopBuffers.WIDE_READ_BYTES + 1, "b")))) {
+                Peer peer = loop.connect();
+                peer.send(large);
+                between.forEach(requests -> assertThat(peer.send(requests)).startsWith("+"));
+                assertThat(peer.read(large, 0)).isEqualTo(LoopBuffers.READ_BYTES);
+            }
+        }
+    }
+
+    @Test
+    void readsAreShortWhileMemoryIsLow() throws Exception {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            Peer peer = loop.connect();
+            String large = setOf(200_000, "a");
+            peer.send(large);
+            loop.configuration.set(List.of("memory-limit", "1gb"), true);
+            loop.budget.count(MemoryPart.DATA, () -> 1000 << 20);
+            assertThat(peer.read(large, 0)).isEqualTo(LoopBuffers.READ_BYTES);
+        }
+    }
+
+    private static String setOf(int requestBytes, String letter) {
+        int frameBytes = request("SET", "k", letter.repeat(requestBytes)).length() - requestBytes;
+        return request("SET", "k", letter.repeat(requestBytes - frameBytes));
+    }
+
+    /** The reply has 20 bytes more than the job. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1004, 1005, 100_000})
+    void theShortRepliesOfWokenClientsTakeNoChunks(int jobBytes) {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            List<Peer> workers = List.of(loop.connect(), loop.connect(), loop.connect());
+            workers.forEach(worker -> worker.send(request("BRPOP", "q", "0")));
+            Peer producer = loop.connect();
+            producer.send(request("PING"));
+            long before = loop.allocator.metric().usedDirectMemory();
+            String job = "j".repeat(jobBytes);
+            assertThat(producer.send(request("LPUSH", "q", job, job, job))).isEqualTo(":3\r\n");
+            assertThat(loop.allocator.metric().usedDirectMemory() - before <= ReplyBuffer.CHUNK_BYTES).isEqualTo(jobBytes <= 1004);
+            workers.forEach(worker -> assertThat(worker.received()).isEqualTo(request("q", job)));
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -101,6 +102,23 @@ class StreamInPiecesTest {
             assertThat(other.data()).as("seed " + seed).isEqualTo(one.data());
             assertThat(behind.data()).as("seed " + seed).isEqualTo(one.data());
             assertThat(choppy.connections()).isGreaterThanOrEqualTo(7);
+        }
+    }
+
+    @Test
+    void valuesAroundTheSizesOfReadsArriveWhole() {
+        Random random = new Random(1);
+        List<String> values = IntStream.of(64, 65, 256, 320, 1024)
+                .flatMap(kilobytes -> IntStream.of(-1025, -32, 0, 1).map(beyond -> kilobytes * 1024 + beyond))
+                .mapToObj(length -> new String(random.ints(length, 'a', 'z').toArray(), 0, length)).toList();
+        ByteArrayOutputStream stream = new ByteArrayOutputStream();
+        values.forEach(value -> stream.writeBytes(RequestEncoder.encode("RPUSH", "list", value)));
+        try (ScriptedPrimary primary = primary(stream.toByteArray(), random, 0); Peer node = Peer.start(Kind.GRANARY)) {
+            node.follow(primary.port());
+            await().until(() -> node.offset() == stream.size());
+            for (int i = 0; i < values.size(); i++) {
+                assertThat(node.text("LINDEX", "list", Integer.toString(i)).equals(values.get(i))).as("value " + i).isTrue();
+            }
         }
     }
 
