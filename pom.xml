@@ -94,11 +94,11 @@
     <granary.jvm>-XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</granary.jvm>
     <!-- The phase that adds the SBOM, a runtime and the AOT caches to target/dist, and makes the packages. Profiles turn it on. -->
     <granary.full-build>none</granary.full-build>
-    <!-- With -Pchecks, or if Maven runs on an older Java, each module gets a new javac. It usually runs too short for the second compiler of the JVM. -->
-    <granary.javac.level>1</granary.javac.level>
     <!-- The profile "coverage" sets this during the build. -->
     <granary.test.agent/>
     <granary.test.heap>1g</granary.test.heap>
+    <!-- Huge pages for the heap and the code, where the system has them. With the first compiler alone, code would get only 48 MB. -->
+    <granary.test.memory>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:ReservedCodeCacheSize=240m</granary.test.memory>
     <!-- The JVMs for the tests of a module. Each further JVM compiles the same code again, and warms up its own simulator. -->
     <granary.test.forks>1</granary.test.forks>
     <granary.test.node-forks>2</granary.test.node-forks>
@@ -458,11 +458,8 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile,-restricted</arg>
               <arg>-Werror</arg>
-              <arg>-J-XX:TieredStopAtLevel=${granary.javac.level}</arg>
-              <!-- The second compiler only takes the methods that run most often. -->
-              <arg>-J-XX:Tier4InvocationThreshold=50000</arg>
-              <arg>-J-XX:Tier4MinInvocationThreshold=10000</arg>
-              <arg>-J-XX:Tier4CompileThreshold=150000</arg>
+              <!-- If Maven runs on an older Java, each module gets a new javac. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <!-- Most of what javac and its checks allocate is garbage at once. A small heap would cost a fifth of the time. -->
               <arg>-J-Xms1g</arg>
@@ -476,7 +473,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{granary.test.agent} ${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+            <argLine>@{granary.test.agent} ${granary.jvm} ${granary.test.options} ${granary.test.memory} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
             <forkCount>${granary.test.forks}</forkCount>
             <groups>(${granary.tags}) &amp; !optimized</groups>
             <systemPropertyVariables>
@@ -763,7 +760,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>true</fork>
               <proc>none</proc>
               <annotationProcessorPaths>
                 <path>
@@ -777,7 +773,7 @@
                   <version>${nullaway.version}</version>
                 </path>
               </annotationProcessorPaths>
-              <!-- Error Prone reads the compiler's own trees. -->
+              <!-- Error Prone reads the compiler's own trees. .mvn/jvm.config has the same options for the compiler in Maven's JVM. -->
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>

@@ -60,8 +60,8 @@ build() {
     trap 'rm -rf "$lock"' EXIT
     trap 'exit 130' INT TERM
     echo "granary: $1 (log: target/build.log)" >&2
-    (cd "$home" && ./mvnw -B -ntp -Dmaven.test.skip=true ${profile:+"-P$profile"} -DskipPackages -pl tools -am package && touch "$lock/passed") \
-        2>&1 </dev/null | tee "$home/target/build.log" | show_progress
+    (cd "$home" && ./mvnw -B -ntp -Dmaven.test.skip=true -Denforcer.skip ${profile:+"-P$profile"} -DskipPackages -pl tools -am package &&
+        touch "$lock/passed") 2>&1 </dev/null | tee "$home/target/build.log" | show_progress
     if [ ! -f "$lock/passed" ]; then
         grep '^\[ERROR\]' "$home/target/build.log" | head -n 20 >&2
         echo "granary: the build failed: see target/build.log" >&2

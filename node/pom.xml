@@ -13,8 +13,6 @@
   <description>The server</description>
 
   <properties>
-    <!-- No other module is built beside this one, so the second compiler has a core to itself. -->
-    <granary.javac.level>4</granary.javac.level>
     <granary.test.forks>${granary.test.node-forks}</granary.test.forks>
   </properties>
 

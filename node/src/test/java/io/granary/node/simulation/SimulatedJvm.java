@@ -96,6 +96,8 @@ final class SimulatedJvm {
                 "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2",
                 // nodes derive limits from these
                 "-XX:ActiveProcessorCount=2", "-XX:+UseSerialGC", "-Xms1g", "-Xmx1g", "-XX:MaxDirectMemorySize=4g",
+                // only for speed; only Linux knows the option for huge pages
+                "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages", "-XX:ReservedCodeCacheSize=240m",
                 // the standard output belongs to the outcomes
                 "-XX:+DisplayVMOutputToStderr", "-Xlog:disable",
                 "-Djava.io.tmpdir=" + Files.createDirectories(folder.resolve("files")), "-Duser.timezone=UTC",
