@@ -117,7 +117,7 @@ final class VectorIndex implements FieldIndex<List<double[]>> {
 
         private Probe(double[] vector) {
             target = vectors.target(vector);
-            exact = new ExactDistance(form.metric(), vector);
+            exact = new ExactDistance(form, vector);
         }
 
         /** Whether {@link #estimate} is the exact distance. */

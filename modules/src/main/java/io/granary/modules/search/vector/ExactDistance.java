@@ -1,54 +1,87 @@
 package io.granary.modules.search.vector;
 
+import io.granary.modules.search.schema.VectorForm;
+import io.granary.modules.search.schema.VectorForm.Component;
 import io.granary.modules.vector.graph.Metric;
 
-/** The distance from one vector to others, as exactly as their components are. */
+/**
+ * The distance from one vector to others in the heap. It is the one that {@link FlatVectors} computes, to the last digit. As in Redis, each
+ * step is rounded to a float unless the field has FLOAT64, because this decides the order of vectors that are almost equally near.
+ */
 public final class ExactDistance {
 
-    private final Metric metric;
+    private final VectorForm form;
+    private final boolean subtracts;
     private final double[] vector;
-    private final double squares;
 
-    public ExactDistance(Metric metric, double[] vector) {
-        this.metric = metric;
-        this.vector = vector;
-        squares = products(vector, vector);
+    public ExactDistance(VectorForm form, double[] vector) {
+        this.form = form;
+        subtracts = form.metric() == Metric.L2;
+        this.vector = measured(form, vector);
+    }
+
+    /** A number with the precision of a field. */
+    static double rounded(VectorForm form, double number) {
+        return form.component() == Component.FLOAT64 ? number : (float) number;
+    }
+
+    /** The form of a vector in which distances are computed. For COSINE it has the length 1. */
+    static double[] measured(VectorForm form, double[] vector) {
+        if (form.metric() != Metric.COSINE) {
+            return vector;
+        }
+        double[] unit = new double[vector.length];
+        double squares = 0;
+        for (int i = 0; i < unit.length; i++) {
+            unit[i] = rounded(form, vector[i]);
+            squares += unit[i] * unit[i];
+        }
+        double length = rounded(form, Math.sqrt(squares));
+        if (length > 0) {
+            for (int i = 0; i < unit.length; i++) {
+                unit[i] /= length;
+            }
+        }
+        return unit;
     }
 
     public double to(double[] other) {
-        return switch (metric) {
-            case COSINE -> {
-                double lengths = Math.sqrt(squares * products(other, other));
-                yield lengths == 0 ? 1 : 1 - products(vector, other) / lengths;
-            }
-            case IP -> 1 - products(vector, other);
-            case L2 -> {
-                double sum = 0;
-                for (int i = 0; i < vector.length; i++) {
-                    double difference = vector[i] - other[i];
-                    sum += difference * difference;
-                }
-                yield sum;
-            }
-        };
+        double[] measured = measured(form, other);
+        double sum = form.component() == Component.FLOAT64 ? sumOfDoubles(measured) : sumOfFloats(measured);
+        return subtracts ? sum : rounded(form, 1 - sum);
     }
 
-    /** Several sums let the processor work on several products at once. */
-    private static double products(double[] one, double[] other) {
-        double a = 0;
-        double b = 0;
-        double c = 0;
-        double d = 0;
+    private double sumOfDoubles(double[] other) {
+        double sum = 0;
+        for (int i = 0; i < vector.length; i++) {
+            sum += subtracts ? (vector[i] - other[i]) * (vector[i] - other[i]) : vector[i] * other[i];
+        }
+        return sum;
+    }
+
+    /** Several sums let the processor work on several terms at once. */
+    private float sumOfFloats(double[] other) {
+        float a = 0;
+        float b = 0;
+        float c = 0;
+        float d = 0;
         int i = 0;
-        for (; i < one.length - 3; i += 4) {
-            a += one[i] * other[i];
-            b += one[i + 1] * other[i + 1];
-            c += one[i + 2] * other[i + 2];
-            d += one[i + 3] * other[i + 3];
+        for (; i < vector.length - 3; i += 4) {
+            a += term(other, i);
+            b += term(other, i + 1);
+            c += term(other, i + 2);
+            d += term(other, i + 3);
         }
-        for (; i < one.length; i++) {
-            a += one[i] * other[i];
+        float sum = a + b + c + d;
+        for (; i < vector.length; i++) {
+            sum += term(other, i);
         }
-        return a + b + (c + d);
+        return sum;
+    }
+
+    private float term(double[] other, int component) {
+        float x = (float) vector[component];
+        float y = (float) other[component];
+        return subtracts ? (x - y) * (x - y) : x * y;
     }
 }

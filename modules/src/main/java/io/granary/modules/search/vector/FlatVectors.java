@@ -61,7 +61,7 @@ public final class FlatVectors implements Vectors {
             }
             segment.set(INT, at, segment.get(INT, first));
             segment.set(INT, first, place + 1);
-            store(measured(vector), at + Integer.BYTES);
+            store(ExactDistance.measured(form, vector), at + Integer.BYTES);
         }
     }
 
@@ -95,23 +95,6 @@ public final class FlatVectors implements Vectors {
         return new FlatVectors(itsForm, itsMemory);
     }
 
-    /** The form of a vector in which distances are computed. */
-    private double[] measured(double[] vector) {
-        if (form.metric() != Metric.COSINE) {
-            return vector;
-        }
-        double squares = 0;
-        for (double each : vector) {
-            squares += each * each;
-        }
-        double length = Math.sqrt(squares);
-        double[] unit = vector.clone();
-        for (int i = 0; i < unit.length && length > 0; i++) {
-            unit[i] /= length;
-        }
-        return unit;
-    }
-
     private final class Probe implements Target {
 
         private final double[] vector;
@@ -136,7 +119,7 @@ public final class FlatVectors implements Vectors {
             for (int vector = firsts.has(document) ? segment.get(INT, firsts.at(document)) : 0; vector != 0;
                     vector = segment.get(INT, vectors.at(vector - 1))) {
                 long at = vectors.at(vector - 1) + Integer.BYTES;
-                double distance = form.metric() == Metric.L2 ? squares(at) : 1 - products(at);
+                double distance = form.metric() == Metric.L2 ? squares(at) : ExactDistance.rounded(form, 1 - products(at));
                 nearest = distance >= nearest ? nearest : distance;
             }
             return nearest;
@@ -166,24 +149,30 @@ public final class FlatVectors implements Vectors {
             float[] v = floats;
             float a = 0;
             float b = 0;
+            float c = 0;
+            float d = 0;
             int i = 0;
-            for (; i < v.length - 1; i += 2) {
+            for (; i < v.length - 3; i += 4) {
                 long from = at + (long) i * Float.BYTES;
-                float one = v[i] - m.get(FLOAT, from);
-                float two = v[i + 1] - m.get(FLOAT, from + 4);
-                a += one * one;
-                b += two * two;
+                a += square(v[i] - m.get(FLOAT, from));
+                b += square(v[i + 1] - m.get(FLOAT, from + 4));
+                c += square(v[i + 2] - m.get(FLOAT, from + 8));
+                d += square(v[i + 3] - m.get(FLOAT, from + 12));
             }
+            float sum = a + b + c + d;
             for (; i < v.length; i++) {
-                float last = v[i] - m.get(FLOAT, at + (long) i * Float.BYTES);
-                a += last * last;
+                sum += square(v[i] - m.get(FLOAT, at + (long) i * Float.BYTES));
             }
-            return a + b;
+            return sum;
+        }
+
+        private static float square(float number) {
+            return number * number;
         }
     }
 
     @Override
     public Target target(double[] vector) {
-        return new Probe(measured(vector));
+        return new Probe(ExactDistance.measured(form, vector));
     }
 }

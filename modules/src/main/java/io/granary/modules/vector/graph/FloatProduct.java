@@ -11,7 +11,7 @@ public final class FloatProduct {
 
     private FloatProduct() {}
 
-    /** Several sums let the processor work on several products at once. */
+    /** Several sums let the processor work on several products at once. Fewer than eight are added in their order, as in Redis. */
     public static float of(float[] vector, MemorySegment memory, long at) {
         float a = 0;
         float b = 0;
@@ -25,9 +25,10 @@ public final class FloatProduct {
             c += vector[i + 2] * memory.get(FLOAT, from + 8);
             d += vector[i + 3] * memory.get(FLOAT, from + 12);
         }
+        float sum = a + b + c + d;
         for (; i < vector.length; i++) {
-            a += vector[i] * memory.get(FLOAT, at + (long) i * Float.BYTES);
+            sum += vector[i] * memory.get(FLOAT, at + (long) i * Float.BYTES);
         }
-        return a + b + (c + d);
+        return sum;
     }
 }
