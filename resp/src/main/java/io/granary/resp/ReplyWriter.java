@@ -195,6 +195,11 @@ public final class ReplyWriter {
         out.insert(mark, (resp3 ? "%" + pairs + "\r\n" : "*" + pairs * 2 + "\r\n").getBytes(StandardCharsets.US_ASCII));
     }
 
+    /** Inserts an integer in front of everything that was written since the mark. */
+    public void integerBefore(long mark, long value) {
+        out.insert(mark, (":" + value + "\r\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
     /** Inserts a bulk string of ASCII text in front of everything that was written since the mark. */
     public void bulkBefore(long mark, String text) {
         out.insert(mark, ("$" + text.length() + "\r\n" + text + "\r\n").getBytes(StandardCharsets.US_ASCII));

@@ -62,7 +62,7 @@ public final class HybridCommand {
             HybridOptions options = searches.options();
             List<String> unfinished = searches.unfinished();
             Matches merged = HybridMerge.of(options, searches.index().definition(), searches.byText(), searches.byVector());
-            ReplyForm form = new HybridReply(merged.documents().count(), searches.begunMs(), unfinished);
+            ReplyForm form = new HybridReply(merged.documents().count(), options.changeTotal(), searches.begunMs(), unfinished);
             Aggregation aggregation = new Aggregation(
                     options.steps(), documents(call, searches, merged, options.query.form(call.settings().search())), form,
                     call.keyspace().heapShare(), call.random());

@@ -87,6 +87,7 @@ final class HybridOptions {
         }
         vectorField = field.substring(1);
         vector = words.take("VSIM", "a vector");
+        boolean isFiltered = false;
         boolean known = true;
         while (known) {
             if (words.take("KNN")) {
@@ -95,7 +96,9 @@ final class HybridOptions {
                 takeMethod("RANGE", new Words(words.list("RANGE")));
             } else if (words.take(YIELD_SCORE_AS)) {
                 similarityName = words.take(YIELD_SCORE_AS, "a name");
-            } else if (words.take("FILTER")) {
+            } else if (!isFiltered && words.take("FILTER")) {
+                // a second FILTER is a step for the merged rows
+                isFiltered = true;
                 filter = words.take("FILTER", "a query");
             } else {
                 known = false;
@@ -149,6 +152,11 @@ final class HybridOptions {
         if (words.take(YIELD_SCORE_AS)) {
             scoreName = words.take(YIELD_SCORE_AS, "a name");
         }
+    }
+
+    /** Whether the steps group or drop documents. */
+    boolean changeTotal() {
+        return steps.stream().anyMatch(step -> step instanceof Step.GroupBy || step instanceof Step.Filter);
     }
 
     /** The bytes of the vector, which is a parameter. */

@@ -8,30 +8,27 @@ import java.util.List;
  * The reply of FT.HYBRID, in both versions of the protocol: {@code {total_results: n, results: [{name: value, ..}, ..], warnings: [],
  * execution_time: ms}}.
  *
- * @param total   the number of documents that the two searches have found
+ * @param found the number of documents that the two searches have found
+ * @param countsAll whether the steps change this number
  * @param begunMs when the command began
  * @param unfinished the clauses whose searches the timeout has ended
  */
-record HybridReply(long total, long begunMs, List<String> unfinished) implements ReplyForm {
+record HybridReply(long found, boolean countsAll, long begunMs, List<String> unfinished) implements ReplyForm {
 
     private static final int ENTRIES = 4;
+    private static final int RESULTS_NAME_BYTES = "+results\r\n".length();
 
     @Override
     public void begin(ReplyWriter reply) {
         reply.map(ENTRIES);
         reply.status("total_results");
-        reply.integer(total);
         reply.status("results");
     }
 
     @Override
-    public void count(ReplyWriter reply, long count) {
-        // the total stands before the rows
-    }
-
-    @Override
-    public void rowsBefore(ReplyWriter reply, long mark, long rows) {
+    public void numbersBefore(ReplyWriter reply, long mark, long rows, long count) {
         reply.arrayBefore(mark, rows);
+        reply.integerBefore(mark - RESULTS_NAME_BYTES, countsAll ? count : found);
     }
 
     @Override

@@ -91,7 +91,7 @@ public final class MergedHybrid {
         Matches merged = HybridMerge.of(
                 options, definition, best(found.stream().map(Found::text).toList(), options.fusion.window()),
                 best(found.stream().map(Found::vector).toList(), Math.min(nearest, options.fusion.window())));
-        HybridReply reply = new HybridReply(merged.documents().count(), begunMs, List.of());
+        HybridReply reply = new HybridReply(merged.documents().count(), options.changeTotal(), begunMs, List.of());
         return start.of(options.steps(), documents(found, merged, needed), reply);
     }
 

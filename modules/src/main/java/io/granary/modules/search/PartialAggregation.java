@@ -20,8 +20,8 @@ import java.util.List;
 
 /**
  * The part of an FT.AGGREGATE over several nodes that one of them runs. Its reply has the names of the values that each row has in any
- * case, and those of the other values, before the rows. After them is the number of documents that were read and are not among the rows.
- * {@link MergedAggregations} merges the replies.
+ * case, and those of the other values, before the rows. After them is the number of documents that pass the filters and are not among the
+ * rows. {@link MergedAggregations} merges the replies.
  */
 final class PartialAggregation {
 

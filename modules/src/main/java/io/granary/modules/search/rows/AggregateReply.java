@@ -27,14 +27,10 @@ public record AggregateReply(boolean expands) implements ReplyForm {
     }
 
     @Override
-    public void count(ReplyWriter reply, long count) {
+    public void numbersBefore(ReplyWriter reply, long mark, long rows, long count) {
         if (!reply.resp3()) {
-            reply.integer(count);
+            reply.integerBefore(mark, count);
         }
-    }
-
-    @Override
-    public void rowsBefore(ReplyWriter reply, long mark, long rows) {
         reply.arrayBefore(mark, reply.resp3() ? rows : rows + 1);
     }
 

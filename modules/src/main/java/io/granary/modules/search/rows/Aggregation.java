@@ -38,6 +38,7 @@ public final class Aggregation implements AutoCloseable {
         this.form = form;
         memory = new RowMemory(share);
         run = new Run(memory, random);
+        run.countsAll = form.countsAll();
         pipeline = new Pipeline(steps, documents, run);
         memory.take(documents.bytes());
     }
@@ -77,9 +78,7 @@ public final class Aggregation implements AutoCloseable {
         long mark = reply.buffer().mark();
         Row row = null;
         while (rows < max && (row = next()) != null) {
-            if (rows++ == 0) {
-                form.count(reply, run.count);
-            }
+            rows++;
             out.write(row);
         }
         boolean isLast = rows < max;
@@ -88,14 +87,11 @@ public final class Aggregation implements AutoCloseable {
             reply.buffer().rewind(start);
             return Outcome.PAUSED;
         }
-        if (rows == 0) {
-            form.count(reply, run.count);
-        }
         if (earlier == null) {
-            form.rowsBefore(reply, mark, rows);
+            form.numbersBefore(reply, mark, rows, run.count);
         } else {
             keep(reply, mark);
-            form.rowsBefore(reply, mark, rows);
+            form.numbersBefore(reply, mark, rows, run.count);
             reply.raw(earlier.segment(), earlier.length());
             freeEarlier();
         }
@@ -113,6 +109,7 @@ public final class Aggregation implements AutoCloseable {
             if (rows == 0 || isStrict) {
                 throw missing;
             }
+            run.dropRow();
             return null;
         }
     }

@@ -10,7 +10,7 @@ import java.util.Set;
  * The steps of a request over several nodes. Each node runs {@code atNodes} on its documents, and one node runs {@code merged} on what the
  * others send:
  * <ul>
- * <li>groups, if all reducers can be merged. For AVG, a node sends the sum and the number of rows;
+ * <li>groups, if all reducers can be merged. For AVG, a node sends the sum and the number of values;
  * <li>the first documents of an order, with the fields that the steps need;
  * <li>otherwise all documents with these fields.
  * </ul>

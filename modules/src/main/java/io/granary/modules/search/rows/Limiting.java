@@ -10,9 +10,10 @@ final class Limiting implements Rows {
     private long skipped;
     private long left;
 
-    Limiting(Rows source, long offset, long count) {
+    /** @param countsAll whether to read all rows with any count */
+    Limiting(Rows source, long offset, long count, boolean countsAll) {
         this.source = source;
-        counts = count == 0;
+        counts = countsAll || count == 0;
         skipped = offset;
         left = count;
     }
@@ -26,7 +27,7 @@ final class Limiting implements Rows {
             }
             if (skipped > 0) {
                 skipped--;
-            } else if (!counts) {
+            } else if (left > 0) {
                 left--;
                 return row;
             }

@@ -27,7 +27,7 @@ public final class NodeRows {
     }
 
     /**
-     * Runs steps to their end. Returns the number of documents that were read.
+     * Runs steps to their end. Returns the number of documents that were read and have passed the filters.
      *
      * @param pause called now and then. It ends the work if it throws an exception
      */

@@ -87,14 +87,11 @@ final class Pipeline {
                 int column = columns.add(apply.name());
                 each(row -> row.set(column, expression.evaluate(row)));
             }
-            case Step.Filter filter -> {
-                Expression condition = Expression.of(filter.expression(), this::operand);
-                filter(row -> condition.evaluate(row).isTrue());
-            }
+            case Step.Filter filter -> keepIf(Expression.of(filter.expression(), this::operand));
             case Step.Count _ -> count(following);
             case Step.GroupBy groupBy -> group(groupBy);
             case Step.SortBy sortBy -> sort(sortBy, following);
-            case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count());
+            case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count(), run.countsAll);
         }
     }
 
@@ -103,6 +100,16 @@ final class Pipeline {
         filter(row -> {
             change.accept(row);
             return true;
+        });
+    }
+
+    private void keepIf(Expression condition) {
+        filter(row -> {
+            boolean stays = condition.evaluate(row).isTrue();
+            if (!stays) {
+                run.dropRow();
+            }
+            return stays;
         });
     }
 

@@ -102,7 +102,7 @@ final class Reducers {
     /** @param merges whether the rows have the figures of other nodes */
     private Supplier<Reducer> statistics(Reduction reduction, boolean merges, ToDoubleFunction<Statistics> result) {
         int column = column(reduction, 1, 1);
-        return () -> new Statistics(column, merges, statistics -> Value.of(statistics.isEmpty() ? 0 : result.applyAsDouble(statistics)));
+        return () -> new Statistics(column, merges, statistics -> Value.of(result.applyAsDouble(statistics)));
     }
 
     private Supplier<Reducer> firstValue(Reduction reduction) {

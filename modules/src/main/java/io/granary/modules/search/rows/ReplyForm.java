@@ -8,11 +8,18 @@ public interface ReplyForm {
     /** Writes what stands before the rows. */
     void begin(ReplyWriter reply);
 
-    /** Writes the number with which the rows begin, if they do. It is known when the first row is ready. */
-    void count(ReplyWriter reply, long count);
+    /**
+     * Inserts the numbers that stand before the rows.
+     *
+     * @param mark the end of what {@link #begin} has written
+     * @param count the documents or groups that were read and have passed the filters
+     */
+    void numbersBefore(ReplyWriter reply, long mark, long rows, long count);
 
-    /** Inserts the number of rows. */
-    void rowsBefore(ReplyWriter reply, long mark, long rows);
+    /** Whether the count includes the rows after LIMIT. */
+    default boolean countsAll() {
+        return false;
+    }
 
     /** Whether the fields of a row are an entry of a map. */
     boolean wrapsRows(ReplyWriter reply);

@@ -13,8 +13,11 @@ final class Run {
     /** That of the thread which runs the present step. */
     RandomGenerator random;
 
-    /** The number of documents that were read, or of groups that were made. The reply begins with it. */
+    /** The number of documents that were read, or of groups that were made, without those that FILTER has dropped. */
     long count;
+
+    /** See {@link ReplyForm#countsAll}. */
+    boolean countsAll;
 
     private int documentsLeft;
     private boolean paused;
@@ -40,6 +43,11 @@ final class Run {
     /** Reads no further documents, because the time is over. The steps finish with those that they have. */
     void endReading() {
         ended = true;
+    }
+
+    /** Takes a row out of the count. An earlier part of a cursor may have counted it. */
+    void dropRow() {
+        count = Math.max(0, count - 1);
     }
 
     /** Asks for permission to read one more document. */

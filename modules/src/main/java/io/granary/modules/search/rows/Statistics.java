@@ -5,12 +5,17 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The reducers SUM, MIN, MAX, AVG and STDDEV. They ignore values that are no numbers. Without any number, their result is 0. */
+/**
+ * The reducers SUM, MIN, MAX, AVG and STDDEV. They ignore values that are no numbers. Without any number, MIN is inf, MAX is -inf, and the
+ * others are 0.
+ */
 final class Statistics implements Reducer {
 
     private final int column;
     private final boolean merges;
     private final Function<Statistics, Value> result;
+
+    /** Only for nodes up to 0.4.0, whose AVG divides by the number of all rows. */
     private long rows;
     private long numbers;
     private double sum;
@@ -56,11 +61,6 @@ final class Statistics implements Reducer {
         return result.apply(this);
     }
 
-    /** Whether there was no number. */
-    boolean isEmpty() {
-        return numbers == 0;
-    }
-
     /** What another node needs to merge these statistics with others. */
     Value figures() {
         return new Value.Items(List.of(
@@ -99,9 +99,8 @@ final class Statistics implements Reducer {
         return max;
     }
 
-    /** The sum divided by the number of all rows, also of those without a number, as in Redis. */
     double average() {
-        return sum / rows;
+        return numbers == 0 ? 0 : sum / numbers;
     }
 
     /** The standard deviation of a sample. */

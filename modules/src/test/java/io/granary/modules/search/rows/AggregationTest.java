@@ -89,28 +89,30 @@ class AggregationTest {
     @ParameterizedTest
     @CsvSource(delimiter = '~', quoteCharacter = '`', value = {
         // LOAD
-        "LIMIT 0 2 ~ [1 [] []]",
-        "LOAD 2 @name price LIMIT 3 2 ~ [4 [name saw] [name melon price 3]]",
+        "LIMIT 0 2 ~ [2 [] []]",
+        "LOAD 2 @name price LIMIT 3 2 ~ [5 [name saw] [name melon price 3]]",
         "LOAD 4 @name AS n @__key LIMIT 0 1 ~ [1 [n apple __key thing:0]]",
         "LOAD * LIMIT 0 1 ~ [1 [kind Fruit name apple price 2 colour red]]",
         "LOAD * APPLY upper(@colour) AS colour LIMIT 0 1 ~ [1 [colour RED kind Fruit name apple price 2]]",
         // APPLY and FILTER load SORTABLE fields
-        "FILTER exists(@price) APPLY @price*2 AS double LIMIT 3 1 ~ [5 [price 3 double 6]]",
-        "FILTER @kind=='tool' FILTER exists(@price) LOAD 1 @name ~ [3 [kind tool price 20 name hammer] [kind tool price 90 name drill]]",
+        "FILTER exists(@price) APPLY @price*2 AS double LIMIT 3 1 ~ [4 [price 3 double 6]]",
+        "FILTER @kind=='tool' FILTER exists(@price) LOAD 1 @name ~ [2 [kind tool price 20 name hammer] [kind tool price 90 name drill]]",
         // SORTBY keeps ten rows or those of LIMIT; rows without the field come last; the latest of equal rows comes first with DESC
         "LOAD 1 @name SORTBY 1 @price MAX 2 ~ [6 [name apple price 2] [name pear price 3]]",
         "LOAD 1 @name SORTBY 2 @price DESC LIMIT 1 3 ~ [6 [name hammer price 20] [name melon price 3] [name pear price 3]]",
         "SORTBY 4 @kind DESC @price ASC LIMIT 2 2 ~ [6 [kind tool] [kind fruit price 2]]",
         "SORTBY 1 @price LIMIT 0 0 ~ [6]",
         "LIMIT 0 0 ~ [6]",
+        "FILTER @kind=='tool' LIMIT 0 0 ~ [3]",
         // GROUPBY
         "GROUPBY 1 @kind REDUCE COUNT 0 AS n REDUCE SUM 1 @price AS s ~ [2 [kind fruit n 3 s 8] [kind tool n 3 s 110]]",
         "GROUPBY 1 @price REDUCE COUNT 0 SORTBY 2 @price DESC MAX 2 ~ [5 [price 90 __generated_aliascount 1] [price 20 "
                 + "__generated_aliascount 1]]",
         "FILTER @kind=='tool' GROUPBY 1 @price ~ [3 [price 20] [price null] [price 90]]",
-        "GROUPBY 0 REDUCE MIN 1 @price AS l REDUCE MAX 1 @price AS h REDUCE AVG 1 @price AS a ~ [1 [l 2 h 90 a 19.6666666667]]",
+        "GROUPBY 0 REDUCE MIN 1 @price AS l REDUCE MAX 1 @price AS h REDUCE AVG 1 @price AS a ~ [1 [l 2 h 90 a 23.6]]",
         "GROUPBY 0 REDUCE STDDEV 1 @price AS s REDUCE QUANTILE 2 @price 0.5 AS m ~ [1 [s 37.8721533584 m 3]]",
-        "GROUPBY 0 REDUCE SUM 1 @name AS s REDUCE MIN 1 @name AS m ~ [1 [s 0 m 0]]",
+        "GROUPBY 0 REDUCE SUM 1 @name AS s REDUCE AVG 1 @name AS a REDUCE STDDEV 1 @name AS d ~ [1 [s 0 a 0 d 0]]",
+        "GROUPBY 0 REDUCE MIN 1 @name AS l REDUCE MAX 1 @name AS h ~ [1 [l inf h -inf]]",
         "GROUPBY 0 REDUCE TOLIST 1 @price AS l REDUCE COUNT_DISTINCT 1 @price AS n ~ [1 [l [2 3 20 90] n 4]]",
         "GROUPBY 0 REDUCE FIRST_VALUE 1 @name REDUCE FIRST_VALUE 4 @name BY @price DESC "
                 + "~ [1 [__generated_aliasfirst_valuename apple __generated_aliasfirst_valuename,by,price,desc drill]]",
@@ -149,13 +151,13 @@ class AggregationTest {
         assertThat(ask(Shop.open(), "LOAD 1 @name LIMIT 5 3")).isEqualTo("{attributes: [], format: STRING, "
                 + "results: [{extra_attributes: {name: drill}, values: []}], total_results: 6, warning: []}");
         assertThat(ask(Shop.open(), "FILTER 0"))
-                .isEqualTo("{attributes: [], format: STRING, results: [], total_results: 6, warning: []}");
+                .isEqualTo("{attributes: [], format: STRING, results: [], total_results: 0, warning: []}");
     }
 
     @Test
     void aReplyThatNeedsManyStepsIsWhole() throws IOException {
         String rows = ask(Shop.ofSize(20_000), "LOAD 1 @name");
-        assertThat(rows).startsWith("[1 [name n0] [name n1] ").endsWith(" [name n19999]]");
+        assertThat(rows).startsWith("[20000 [name n0] [name n1] ").endsWith(" [name n19999]]");
         assertThat(rows.split("name")).hasSize(20_001);
         assertThat(ask(Shop.ofSize(20_000), "SORTBY 1 @price MAX 2 LOAD 1 @name"))
                 .isEqualTo("[20000 [price 1 name n19999] [price 2 name n19998]]");
@@ -166,9 +168,9 @@ class AggregationTest {
     void aCursorReturnsPartAfterPart() throws IOException {
         try (Aggregation aggregation = aggregation(Shop.open(), "LOAD 1 @name")) {
             assertThat(part(aggregation, 4)).isEqualTo(Outcome.PART);
-            assertThat(written()).isEqualTo("[1 [name apple] [name pear] [name hammer] [name saw]]");
+            assertThat(written()).isEqualTo("[4 [name apple] [name pear] [name hammer] [name saw]]");
             assertThat(part(aggregation, 2)).isEqualTo(Outcome.PART);
-            assertThat(written()).isEqualTo("[1 [name melon] [name drill]]");
+            assertThat(written()).isEqualTo("[2 [name melon] [name drill]]");
             assertThat(part(aggregation, 2)).isEqualTo(Outcome.LAST);
             assertThat(written()).isEqualTo("[0]");
         }
@@ -177,6 +179,12 @@ class AggregationTest {
             assertThat(written()).startsWith("[6 [price 2]");
             assertThat(part(aggregation, 5)).isEqualTo(Outcome.LAST);
             assertThat(written()).isEqualTo("[0 []]");
+        }
+        try (Aggregation aggregation = aggregation(Shop.open(), "GROUPBY 1 @kind FILTER @kind=='fruit'")) {
+            assertThat(part(aggregation, 1)).isEqualTo(Outcome.PART);
+            assertThat(written()).endsWith(" [kind fruit]]");
+            assertThat(part(aggregation, 1)).isEqualTo(Outcome.LAST);
+            assertThat(written()).isEqualTo("[0]");
         }
     }
 
