@@ -20,7 +20,8 @@ import java.util.List;
 
 /**
  * FT.PROFILE: runs a search, and tells how long its last step took and how many documents each part of its query finds. RESP2: {@code
- * [reply, profile]}; RESP3: the reply with one more entry.
+ * [reply, profile]}; RESP3: the reply with one more entry. The profile has its entries twice: where Redis 7 has them, and as the only
+ * shard of Redis 8.
  */
 public final class ProfileCommand {
 
@@ -39,6 +40,8 @@ public final class ProfileCommand {
     /** The entries of the replies of FT.SEARCH and FT.AGGREGATE in RESP3, and the header of such a map. */
     private static final int ENTRIES = 5;
     private static final int HEADER_BYTES = "%5\r\n".length();
+
+    private static final int PROFILE_ENTRIES = 3;
 
     private ProfileCommand() {}
 
@@ -67,7 +70,20 @@ public final class ProfileCommand {
             addEntry(reply, mark);
             reply.status("profile");
         }
-        reply.map(3);
+        reply.map(PROFILE_ENTRIES + 2);
+        writeEntries(reply, tookNanos, query);
+        reply.status("Shards");
+        reply.array(1);
+        reply.map(PROFILE_ENTRIES);
+        writeEntries(reply, tookNanos, query);
+        reply.status("Coordinator");
+        reply.map(0);
+        if (!reply.resp3()) {
+            reply.arrayBefore(mark, 2);
+        }
+    }
+
+    private static void writeEntries(ReplyWriter reply, long tookNanos, ProfilePart query) {
         reply.status("Total profile time");
         double tookMs = tookNanos / NANOS_OF_A_MILLISECOND;
         if (reply.resp3()) {
@@ -79,9 +95,6 @@ public final class ProfileCommand {
         reply.status("None");
         reply.status("Iterators profile");
         query.write(reply);
-        if (!reply.resp3()) {
-            reply.arrayBefore(mark, 2);
-        }
     }
 
     /** Changes the header of the map after the mark, so that one more entry can follow. */

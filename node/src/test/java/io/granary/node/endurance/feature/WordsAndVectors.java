@@ -121,7 +121,7 @@ final class WordsAndVectors implements Feature {
                         .containsExactlyElementsOf(colour.getValue().stream().sorted().toList());
                 Frame profile = ask(client, port, "FT.PROFILE", "articles", "SEARCH", "QUERY",
                         "@colour:{" + colour.getKey() + "}").items().getLast();
-                assertThat(profile.items().getLast().items().get(3).text()).as("port %d: FT.PROFILE for %s", port, colour.getKey())
+                assertThat(profile.items().get(5).items().get(3).text()).as("port %d: FT.PROFILE for %s", port, colour.getKey())
                         .isEqualTo("" + colour.getValue().size());
             }
             Map<String, String> counts = new HashMap<>();
