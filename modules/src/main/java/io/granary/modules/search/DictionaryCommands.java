@@ -6,13 +6,14 @@ import static io.granary.slots.command.CommandFlag.WRITE;
 
 import io.granary.modules.search.index.Catalog;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.hash.HashValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class DictionaryCommands {
 
     private static final long NO_HASH = 0;
+
+    /** The heap that a word in a list needs beside its letters. */
+    private static final int WORD_BYTES = 64;
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
@@ -32,7 +36,7 @@ public final class DictionaryCommands {
                 .flags(WRITE)
                 .keySpec(IndexCommands.NAME),
         Command.of("FT.DICTDUMP", "dictionary:string", SearchAccess.anywhere(DictionaryCommands::dump))
-                .doc("1.4.0", "O(N) where N is the number of words.", "Returns all words of a dictionary.")
+                .doc("1.4.0", "O(N*log(N)) where N is the number of words.", "Returns all words of a dictionary.")
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 
@@ -71,16 +75,26 @@ public final class DictionaryCommands {
     }
 
     private static void dump(SlotCall call) {
-        HashValue words = find(call, SearchText.of(call.request(), 1));
+        List<String> words = words(call, SearchText.of(call.request(), 1));
+        IndexCommands.replySet(call.reply(), words == null ? List.of() : words.stream().sorted().toList());
+    }
+
+    /** A copy of the words of a dictionary; null if there is none with this name. */
+    static @Nullable List<String> words(SlotCall call, String name) {
+        HashValue words = find(call, name);
         if (words == null) {
-            throw new CommandException("could not open dict key");
+            return null;
         }
-        call.reply().set(words.size());
-        words.forEach((word, _, _) -> word.reply(call.reply()));
+        long[] bytes = new long[1];
+        words.forEach((word, _, _) -> bytes[0] += WORD_BYTES + word.length());
+        HeapRoom.require(bytes[0]);
+        List<String> all = new ArrayList<>();
+        words.forEach((word, _, _) -> all.add(new String(word.toArray(), StandardCharsets.ISO_8859_1)));
+        return all;
     }
 
     /** The words of a dictionary, as the fields of a hash; null if there is none with this name. */
-    static @Nullable HashValue find(SlotCall call, String name) {
+    private static @Nullable HashValue find(SlotCall call, String name) {
         SlotStore store = call.store();
         long record = store.find(Catalog.dictionaryKey(call.keyspace(), store, name).getBytes(StandardCharsets.ISO_8859_1));
         return record == SlotStore.NONE || store.type(record) != ValueType.HASH.code ? null

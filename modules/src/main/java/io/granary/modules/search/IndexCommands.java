@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** The commands that create, change and drop indexes. The name of an index counts as a key: it tells in which slot the index lies. */
@@ -38,9 +39,10 @@ public final class IndexCommands {
     static final KeySpec NAME = KeySpec.range(1, 0, 1, KeyFlag.NOT_KEY);
     private static final KeySpec NAME_AFTER_ALIAS = KeySpec.range(2, 0, 1, KeyFlag.NOT_KEY);
 
-    static final String UNKNOWN = "Unknown index name";
-    static final String UNKNOWN_TO_DROP = "Unknown Index name";
-    private static final String UNKNOWN_OR_ALIAS = "Unknown index name (or name is an alias itself)";
+    /** The errors for a missing index. Programs compare the whole texts. */
+    public static final String UNKNOWN = "Unknown index name";
+    public static final String UNKNOWN_TO_DROP = "Unknown Index name";
+    public static final String UNKNOWN_OR_ALIAS = "Unknown index name (or name is an alias itself)";
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.SEARCH,
@@ -71,11 +73,15 @@ public final class IndexCommands {
                 .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
                 .flags(WRITE)
                 .keySpec(NAME),
+        Command.of("FT.ALIASLIST", "index:string", SearchAccess.anywhere(IndexCommands::listAliases))
+                .doc("8.10.0", "O(N) where N is the number of aliases.", "Returns the aliases of an index.")
+                .flags(READONLY)
+                .keySpec(NAME),
         Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call, false))))
                 .doc("2.0.0", "O(N) where N is the number of indexes.", "Returns the names of all indexes.")
                 .flags(READONLY, WHOLE_KEYSPACE),
         Command.of("FT.TAGVALS", "index:string field:string", SearchAccess.anywhere(IndexCommands::tagValues))
-                .doc("1.0.0", "O(N) where N is the number of tags.", "Returns all tags of a TAG field.")
+                .doc("1.0.0", "O(N*log(N)) where N is the number of tags.", "Returns all tags of a TAG field.")
                 .flags(READONLY)
                 .keySpec(NAME));
 
@@ -125,14 +131,7 @@ public final class IndexCommands {
         SearchAccess.requirePermission(call, index.definition(), withKeys);
         String name = index.definition().name();
         Indexes indexes = SearchAccess.indexes(call);
-        List<String> aliases = new ArrayList<>();
-        if (indexes != null) {
-            indexes.aliases().forEach((alias, of) -> {
-                if (of.equals(name)) {
-                    aliases.add(alias);
-                }
-            });
-        }
+        List<String> aliases = indexes == null ? List.of() : aliasesOf(name, indexes.aliases());
         CatalogWriter catalog = new CatalogWriter(call);
         aliases.forEach(alias -> catalog.remove(Catalog.ALIAS + alias));
         catalog.remove(Catalog.SYNONYMS + name);
@@ -188,6 +187,23 @@ public final class IndexCommands {
         requireFormerIndex(call, indexes, alias);
         new CatalogWriter(call).remove(Catalog.ALIAS + alias);
         call.reply().ok();
+    }
+
+    private static void listAliases(SlotCall call) {
+        String name = SearchText.of(call.request(), 1);
+        if (!SearchAccess.find(call, 1, UNKNOWN_OR_ALIAS).definition().name().equals(name)) {
+            throw new CommandException(UNKNOWN_OR_ALIAS);
+        }
+        replySet(call.reply(), aliasesOf(name, Objects.requireNonNull(SearchAccess.indexes(call)).aliases()));
+    }
+
+    /**
+     * The sorted aliases of an index.
+     *
+     * @param aliases the name of the index for each alias
+     */
+    public static List<String> aliasesOf(String index, Map<String, String> aliases) {
+        return aliases.keySet().stream().filter(alias -> index.equals(aliases.get(alias))).sorted().toList();
     }
 
     /** Refuses a user without the rights for the index that an alias leaves. */

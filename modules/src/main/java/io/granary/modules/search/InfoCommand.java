@@ -20,6 +20,7 @@ import io.granary.slots.command.SlotCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** FT.INFO: the definition and the figures of an index. Clients read the first entries by their position. */
 public final class InfoCommand {
@@ -31,32 +32,38 @@ public final class InfoCommand {
                 .flags(READONLY)
                 .keySpec(IndexCommands.NAME));
 
+    /** Redisson asks in a script whether an index exists, and looks for the words of Redis 8. Other clients compare the older text. */
+    public static final String UNKNOWN_IN_SCRIPT = IndexCommands.UNKNOWN + ": no such index";
+
     private static final double MEGABYTE = 1 << 20;
 
     private final ReplyWriter reply;
     private final Definition definition;
-    private final IndexFigures figures;
     private long entries;
 
-    private InfoCommand(ReplyWriter reply, Definition definition, IndexFigures figures) {
+    private InfoCommand(ReplyWriter reply, Definition definition) {
         this.reply = reply;
         this.definition = definition;
-        this.figures = figures;
     }
 
     /** Writes the reply for an index on several nodes, each of which has sent its {@link IndexFigures}. */
     public static void write(ReplyWriter reply, Definition definition, List<Frame> parts) {
-        new InfoCommand(reply, definition, IndexFigures.sum(parts)).write();
+        new InfoCommand(reply, definition).write(IndexFigures.sum(parts));
+    }
+
+    /** Writes only the entries that every node knows. */
+    public static void writeDefinition(ReplyWriter reply, Definition definition) {
+        new InfoCommand(reply, definition).write(null);
     }
 
     private static void info(SlotCall call) {
-        Index index = SearchAccess.soonUpToDate(call, 1, IndexCommands.UNKNOWN);
+        Index index = SearchAccess.soonUpToDate(call, 1, call.isOfScript() ? UNKNOWN_IN_SCRIPT : IndexCommands.UNKNOWN);
         Indexes indexes = SearchAccess.indexes(call);
         double share = indexes == null ? 1 : indexes.scannedShare(index);
-        new InfoCommand(call.reply(), index.definition(), IndexFigures.of(index, index.size(), share)).write();
+        new InfoCommand(call.reply(), index.definition()).write(IndexFigures.of(index, index.size(), share));
     }
 
-    private void write() {
+    private void write(@Nullable IndexFigures figures) {
         long mark = reply.buffer().mark();
         name("index_name");
         SearchText.reply(reply, definition.name());
@@ -68,8 +75,10 @@ public final class InfoCommand {
         name("attributes");
         reply.array(definition.fields().size());
         definition.fields().forEach(this::attribute);
-        figures();
-        statistics();
+        if (figures != null) {
+            figures(figures);
+            statistics(figures);
+        }
         reply.mapBefore(mark, entries);
     }
 
@@ -170,7 +179,7 @@ public final class InfoCommand {
         }
     }
 
-    private void figures() {
+    private void figures(IndexFigures figures) {
         integer("num_docs", figures.documents());
         integer("max_doc_id", figures.end());
         integer("num_terms", figures.words());
@@ -198,7 +207,7 @@ public final class InfoCommand {
         integer("cleaning", 0);
     }
 
-    private void statistics() {
+    private void statistics(IndexFigures figures) {
         name("gc_stats");
         zeros("bytes_collected", "total_ms_run", "total_cycles", "average_cycle_time_ms", "last_run_time_ms", "gc_numeric_trees_missed",
                 "gc_blocks_denied");

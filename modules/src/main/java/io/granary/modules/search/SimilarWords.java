@@ -1,6 +1,7 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.NumberText;
+import io.granary.modules.search.text.Letters;
 import io.granary.modules.search.text.SpellCheck;
 import io.granary.resp.ReplyWriter;
 import java.util.Comparator;
@@ -25,7 +26,7 @@ final class SimilarWords {
 
     /** @param found the similar words of an index, to which this method adds those of the dictionaries */
     void add(String unknown, Map<String, Integer> found) {
-        options.included().stream().filter(word -> SpellCheck.areSimilar(word, unknown, options.changes()))
+        options.included().stream().filter(word -> SpellCheck.areSimilar(Letters.lower(word), unknown, options.changes()))
                 .forEach(word -> found.putIfAbsent(word, 0));
         similar.put(unknown, found);
     }

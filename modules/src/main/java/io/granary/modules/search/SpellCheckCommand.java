@@ -14,9 +14,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.hash.HashValue;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +58,7 @@ public final class SpellCheckCommand implements Progress {
 
     private static SpellCheckCommand begin(SlotCall call) {
         Index index = SearchAccess.upToDate(call, 1, IndexCommands.UNKNOWN_TO_DROP);
-        SpellCheckOptions options = SpellCheckOptions.parse(call.request(), name -> dictionary(call, name));
+        SpellCheckOptions options = SpellCheckOptions.parse(call.request(), name -> DictionaryCommands.words(call, name));
         Map<String, Query.Word> all = SpellCheckOptions.words(new SearchCommand(call, index, options.query()).parse().filter());
         all.keySet().removeIf(word -> options.excluded().contains(word) || SpellCheck.isKnown(index.words(), index.alive(), word));
         requireFew(all.size());
@@ -72,16 +69,6 @@ public final class SpellCheckCommand implements Progress {
         if (unknown > WORDS_MAX) {
             throw new CommandException("The query has more than " + WORDS_MAX + " unknown words");
         }
-    }
-
-    private static @Nullable List<String> dictionary(SlotCall call, String name) {
-        HashValue words = DictionaryCommands.find(call, name);
-        if (words == null) {
-            return null;
-        }
-        List<String> all = new ArrayList<>();
-        words.forEach((word, _, _) -> all.add(new String(word.toArray(), StandardCharsets.ISO_8859_1)));
-        return all;
     }
 
     private @Nullable SpellCheck checkOf(int number) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The options of FT.SPELLCHECK.
  *
  * @param changes the most letters in which a similar word differs
- * @param included further words that are suggested
+ * @param included further words that are suggested, as their dictionaries spell them
  * @param excluded words that are not checked
  */
 record SpellCheckOptions(SearchOptions query, int changes, List<String> included, List<String> excluded) {
@@ -44,7 +44,11 @@ record SpellCheckOptions(SearchOptions query, int changes, List<String> included
                 if (found == null) {
                     throw new CommandException("Dict does not exist: " + name);
                 }
-                found.forEach(word -> (includes ? included : excluded).add(Letters.lower(word)));
+                if (includes) {
+                    included.addAll(found);
+                } else {
+                    found.forEach(word -> excluded.add(Letters.lower(word)));
+                }
             } else if (!query.takeOfQuery(words)) {
                 throw new CommandException("Unknown argument `" + words.peek() + "`");
             }

@@ -12,8 +12,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rows of FT.SEARCH and FT.AGGREGATE if only some documents have a value. */
+/** The values in the replies of searches, and their order. */
 class SearchResultsTest {
 
     private static final int LONG_TEXT_WORDS = 20_000;
@@ -51,6 +53,42 @@ class SearchResultsTest {
         server.ask("HSET nine n 9");
         Frame found = server.ask("FT.SEARCH i * SORTBY n NOCONTENT");
         assertThat(found.items()).extracting(Frame::text).containsExactly("3", "nine", "ten", "text");
+    }
+
+    @Test
+    void tagsAndTheWordsOfADictionaryAreSorted() {
+        server.ask("FT.CREATE i SCHEMA t TAG");
+        List<String> words = IntStream.range(0, 700).mapToObj(i -> "a-long-word-" + i * 37 % 700).toList();
+        server.ask("HSET k t " + String.join(",", words));
+        server.ask("FT.DICTADD d " + String.join(" ", words));
+        for (String request : List.of("FT.TAGVALS i t", "FT.DICTDUMP d")) {
+            assertThat(server.ask(request).items().stream().map(Frame::text).toList()).isEqualTo(words.stream().sorted().toList());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FLOAT32, COSINE", "FLOAT32, IP", "FLOAT32, L2", "FLOAT64, COSINE", "FLOAT64, L2"})
+    void bothAlgorithmsReturnTheSameDistances(String type, String metric) {
+        String form = " 6 TYPE " + type + " DIM 11 DISTANCE_METRIC " + metric;
+        server.ask("FT.CREATE i ON JSON SCHEMA $ AS flat VECTOR FLAT" + form + " $ AS graph VECTOR HNSW" + form);
+        for (int key = 0; key < 10; key++) {
+            server.ask("JSON.SET " + key + " $ " + IntStream.range(key, key + 11).mapToObj(i -> Double.toString(StrictMath.sin(i)))
+                    .collect(Collectors.joining(",", "[", "]")));
+        }
+        String vector = (type.equals("FLOAT32") ? "abc?" : "abcdefg?").repeat(11);
+        assertThat(distances("graph", vector)).hasSize(10).isEqualTo(distances("flat", vector));
+    }
+
+    @Test
+    void eachStepOfADistanceIsRoundedToAFloat() {
+        server.ask("FT.CREATE i ON JSON SCHEMA $ AS v VECTOR HNSW 6 TYPE FLOAT32 DIM 5 DISTANCE_METRIC COSINE");
+        server.ask("JSON.SET k $ [3,1,4,1,5]");
+        assertThat(distances("v", "aaa?bbb?ccc@ddd?eee@")).containsExactly("0.0390747785568");
+    }
+
+    private List<String> distances(String field, String vector) {
+        return server.ask("FT.AGGREGATE i \"*=>[KNN 10 @" + field + " $v]\" DIALECT 2 PARAMS 2 v " + vector).items().stream().skip(1)
+                .map(row -> row.items().getLast().text()).toList();
     }
 
     /** Its words become known in steps, before the document is added. */

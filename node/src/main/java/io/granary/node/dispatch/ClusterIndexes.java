@@ -1,6 +1,7 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.client.ClientSession;
+import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -26,4 +27,11 @@ public interface ClusterIndexes {
      * @throws CommandException if the request is refused at once
      */
     void answer(ClientSession session, Command<?> command, Request request, KeyRights rights);
+
+    /**
+     * Answers a script, which cannot wait. Returns false if the request needs other nodes.
+     *
+     * @throws CommandException if the request is refused
+     */
+    boolean answerScript(ReplyWriter reply, Command<?> command, Request request, KeyRights rights);
 }

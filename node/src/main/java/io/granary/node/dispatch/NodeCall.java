@@ -283,6 +283,9 @@ public class NodeCall extends SlotCall {
         if (all == null) {
             return false;
         }
+        if (isOfScript() && all.answerScript(reply(), command, request(), this::mayUseKeysWith)) {
+            return true;
+        }
         if (inTransaction()) {
             throw new CommandException("Cannot perform " + command.name() + ": Cannot block");
         }

@@ -11,6 +11,7 @@ import io.granary.modules.search.storage.Postings;
 import io.granary.modules.search.storage.Sweep;
 import io.granary.modules.search.text.Letters;
 import io.granary.modules.search.text.TermMatcher;
+import io.granary.slots.command.HeapRoom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -134,8 +135,11 @@ final class TagIndex implements FieldIndex<List<String>> {
             .forEach(tag -> postings.addTo(into, tags.data(tag)));
     }
 
-    /** All tags that a living document has. */
+    /** All tags that a living document has, in the order of their bytes. */
     Stream<String> values(DocumentSet alive) {
-        return IntStream.range(0, tags.end()).filter(tag -> tags.has(tag) && postings.hasAny(tags.data(tag), alive)).mapToObj(tags::name);
+        HeapRoom.require(3L * Integer.BYTES * tags.size());
+        int[] used = IntStream.range(0, tags.end()).filter(tag -> tags.has(tag) && postings.hasAny(tags.data(tag), alive)).toArray();
+        tags.sort(used);
+        return IntStream.of(used).mapToObj(tags::name);
     }
 }

@@ -155,6 +155,30 @@ public final class Dictionary {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
+    /** Sorts numbers by the bytes of their names, which stay outside the heap. */
+    public void sort(int[] numbers) {
+        mergeSort(numbers.clone(), numbers, 0, numbers.length);
+    }
+
+    /** Sorts a range of the target. The source begins with the same numbers in this range. */
+    private void mergeSort(int[] source, int[] target, int from, int end) {
+        if (end - from < 2) {
+            return;
+        }
+        int middle = (from + end) >>> 1;
+        mergeSort(/* source= */ target, /* target= */ source, from, middle);
+        mergeSort(/* source= */ target, /* target= */ source, middle, end);
+        int one = from;
+        int other = middle;
+        for (int at = from; at < end; at++) {
+            target[at] = other == end || one < middle && isBefore(source[one], source[other]) ? source[one++] : source[other++];
+        }
+    }
+
+    private boolean isBefore(int one, int other) {
+        return Layouts.compare(segment, offset(one), length(one), segment, offset(other), length(other)) < 0;
+    }
+
     private static int hash(byte[] bytes) {
         int hash = 0x811C9DC5;
         for (byte each : bytes) {

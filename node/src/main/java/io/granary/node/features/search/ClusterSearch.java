@@ -1,5 +1,9 @@
 package io.granary.node.features.search;
 
+import static io.granary.modules.search.IndexCommands.UNKNOWN;
+import static io.granary.modules.search.IndexCommands.UNKNOWN_OR_ALIAS;
+import static io.granary.modules.search.IndexCommands.UNKNOWN_TO_DROP;
+
 import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.InfoCommand;
 import io.granary.modules.search.MergedAggregations;
@@ -50,18 +54,16 @@ final class ClusterSearch implements ClusterIndexes {
             Map.entry("ft.search", 1), Map.entry("ft.aggregate", 1), Map.entry("ft.hybrid", 1), Map.entry("ft.info", 1),
             Map.entry("ft.profile", 1), Map.entry("ft.spellcheck", 1), Map.entry("ft.synupdate", 1), Map.entry("ft.syndump", 1),
             Map.entry("ft.explain", 1), Map.entry("ft.explaincli", 1), Map.entry("ft.tagvals", 1), Map.entry("ft.alter", 1),
-            Map.entry("ft.dropindex", 1), Map.entry("ft.aliasdel", 1), Map.entry("ft.aliasadd", 2), Map.entry("ft.aliasupdate", 2));
-
-    private static final String UNKNOWN_TO_DROP = "Unknown Index name";
-    private static final String UNKNOWN = "Unknown index name";
-    private static final String UNKNOWN_OR_ALIAS = "Unknown index name (or name is an alias itself)";
+            Map.entry("ft.dropindex", 1), Map.entry("ft.aliasdel", 1), Map.entry("ft.aliasadd", 2), Map.entry("ft.aliasupdate", 2),
+            Map.entry("ft.aliaslist", 1));
 
     /** What commands reply if there is no such index. */
     private static final Map<String, String> REFUSALS = Map.ofEntries(
             Map.entry("ft.dropindex", UNKNOWN_TO_DROP), Map.entry("ft.tagvals", UNKNOWN_TO_DROP),
             Map.entry("ft.spellcheck", UNKNOWN_TO_DROP), Map.entry("ft.info", UNKNOWN), Map.entry("ft.alter", UNKNOWN),
             Map.entry("ft.synupdate", UNKNOWN), Map.entry("ft.syndump", UNKNOWN), Map.entry("ft.aliasadd", UNKNOWN_OR_ALIAS),
-            Map.entry("ft.aliasupdate", UNKNOWN_OR_ALIAS), Map.entry("ft.aliasdel", "Alias does not exist"));
+            Map.entry("ft.aliasupdate", UNKNOWN_OR_ALIAS), Map.entry("ft.aliaslist", UNKNOWN_OR_ALIAS),
+            Map.entry("ft.aliasdel", "Alias does not exist"));
 
     private final Definitions definitions;
     private final Dictionaries dictionaries;
@@ -142,6 +144,20 @@ final class ClusterSearch implements ClusterIndexes {
         replies.answer(session, WAITING.contains(command.fullName()) ? 0 : CHANGE_TIMEOUT_MS, work);
     }
 
+    @Override
+    public boolean answerScript(ReplyWriter reply, Command<?> command, Request request, KeyRights rights) {
+        if (!command.fullName().equals("ft.info")) {
+            return false;
+        }
+        Definition definition = definitions.find(text(request, 1));
+        if (definition == null) {
+            throw new CommandException(InfoCommand.UNKNOWN_IN_SCRIPT);
+        }
+        Definitions.require(rights, definition, false);
+        InfoCommand.writeDefinition(reply, definition);
+        return true;
+    }
+
     private Definition definition(Request request, Command<?> command, KeyRights rights) {
         String name = text(request, NAMES.getOrDefault(command.fullName(), 1));
         Definition definition = definitions.find(name);
@@ -189,7 +205,7 @@ final class ClusterSearch implements ClusterIndexes {
                 };
             }
             case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, search.ask(memory));
-            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), Set.of()));
+            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), Set.of()).stream().sorted().toList());
             case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, search.ask(memory).getFirst());
             case "ft.synupdate" -> definitions.addSynonyms(definition, request);
             case "ft.syndump" -> (reply, _) -> SynonymCommands.write(reply, definitions.synonyms(definition));
@@ -211,6 +227,7 @@ final class ClusterSearch implements ClusterIndexes {
             }
             case "ft.aliasadd", "ft.aliasupdate" -> withFreeName(search, Definitions.ALIAS_EXISTS,
                     definitions.alias(text(request, 1), text(request, 2), command.equals("ft.aliasupdate"), rights));
+            case "ft.aliaslist" -> (reply, _) -> writeSet(reply, definitions.aliases(text(request, 1)));
             case "ft.aliasdel" -> definitions.deleteAlias(text(request, 1));
             default -> throw new IllegalStateException(command);
         };

@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.schema.Definition;
@@ -151,10 +152,19 @@ final class Definitions {
         return new Synonyms(shared.present().synonyms().getOrDefault(definition.name(), List.of()));
     }
 
-    LaterReplies.Work alias(String alias, String index, boolean replaces, KeyRights rights) {
-        if (!names().contains(index)) {
-            throw new CommandException("Unknown index name (or name is an alias itself)");
+    private void requireIndex(String name) {
+        if (!names().contains(name)) {
+            throw new CommandException(IndexCommands.UNKNOWN_OR_ALIAS);
         }
+    }
+
+    List<String> aliases(String index) {
+        requireIndex(index);
+        return IndexCommands.aliasesOf(index, shared.present().aliases());
+    }
+
+    LaterReplies.Work alias(String alias, String index, boolean replaces, KeyRights rights) {
+        requireIndex(index);
         Definition former = find(alias);
         if (former != null) {
             if (!replaces) {

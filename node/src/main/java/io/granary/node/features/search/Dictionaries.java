@@ -79,10 +79,7 @@ final class Dictionaries {
     }
 
     LaterReplies.Work dump(Request request) {
-        List<String> words = find(ClusterSearch.text(request, 1));
-        if (words == null) {
-            throw new CommandException("could not open dict key");
-        }
-        return (reply, _) -> ClusterSearch.writeSet(reply, words);
+        String name = ClusterSearch.text(request, 1);
+        return (reply, _) -> ClusterSearch.writeSet(reply, words(name).stream().sorted().toList());
     }
 }

@@ -162,6 +162,7 @@ class ClusterSearchTest {
                 "@price", "DESC");
         same("FT.AGGREGATE", "books", "old stones", "APPLY", "matched_terms()", "AS", "found", "SORTBY", "2", "@price", "DESC");
         same("FT.AGGREGATE", "books", "*", "LIMIT", "0", "0");
+        same("FT.AGGREGATE", "books", "*", "FILTER", "@price > 99", "LIMIT", "0", "0");
         same("FT.AGGREGATE", "books", "*", "LIMIT", "2", "3", "SORTBY", "2", "@price", "DESC");
         same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "LIMIT", "0", "2");
         same("FT.AGGREGATE", "books", "*", "WITHCOUNT", "FILTER", "@price > 99", "SORTBY", "1", "@price");
@@ -330,7 +331,7 @@ class ClusterSearchTest {
         reference.ask("FT.DICTADD", "names", "ruve", "towrs", "stonex");
         for (Connection client : clients) {
             assertThat(client.ask("FT.DICTDUMP", "names").items().stream().map(Frame::text).toList())
-                    .containsExactlyInAnyOrder("ruve", "towrs", "stonex");
+                    .containsExactly("ruve", "stonex", "towrs");
         }
         same("FT.SPELLCHECK", "books", "towr ruve stonx", "TERMS", "INCLUDE", "names");
         same("FT.SPELLCHECK", "books", "towr", "TERMS", "EXCLUDE", "names", "DISTANCE", "3");
@@ -338,6 +339,28 @@ class ClusterSearchTest {
         assertThat(clients[2].ask("FT.DICTDEL", "names", "ruve", "towrs", "stonex").text()).isEqualTo("3");
         reference.ask("FT.DICTDEL", "names", "ruve", "towrs", "stonex");
         same("FT.DICTDUMP", "names");
+    }
+
+    @Test
+    void everyNodeListsTheAliasesOfAnIndex() {
+        for (String alias : List.of("shelf", "archive")) {
+            assertThat(clients[0].cli("FT.ALIASADD", alias, "books")).isEqualTo("OK");
+            reference.ask("FT.ALIASADD", alias, "books");
+        }
+        assertThat(reference.ask("FT.ALIASLIST", "books").items()).extracting(Frame::text).containsExactly("archive", "shelf");
+        for (String name : List.of("books", "shelf", "missing")) {
+            same("FT.ALIASLIST", name);
+        }
+    }
+
+    @Test
+    void aScriptLearnsWhetherAnIndexExists() {
+        String script = "local info = redis.pcall('FT.INFO', KEYS[1]) return info.err or info[2]";
+        Map.of("books", "books", "missing", "Unknown index name: no such index").forEach((name, expected) -> {
+            assertThat(reference.ask("EVAL_RO", script, "1", name).text()).isEqualTo(expected);
+            assertThat(write("EVAL_RO", script, "1", name).text()).isEqualTo(expected);
+        });
+        assertThat(clients[0].ask("FT.INFO", "missing").text()).isEqualTo("Unknown index name");
     }
 
     @Test
@@ -471,7 +494,7 @@ class ClusterSearchTest {
             List<Frame> info = client.ask("FT.INFO", "books").items();
             assertThat(info.get(info.stream().map(Object::toString).toList().indexOf("SimpleString[text=num_docs]") + 1).text())
                     .isEqualTo("" + KEYS);
-            assertThat(client.ask("FT.TAGVALS", "books", "town").items().stream().map(Frame::text).sorted().toList())
+            assertThat(client.ask("FT.TAGVALS", "books", "town").items().stream().map(Frame::text).toList())
                     .containsExactlyElementsOf(Arrays.stream(TOWNS).sorted(Comparator.naturalOrder()).toList());
         }
         same("FT.EXPLAIN", "books", "old bridge");

@@ -38,7 +38,7 @@ class ProtectedSearchTest {
                 await().atMost(PATIENCE).until(() -> other.ask("CONFIG", "GET", setting).items().getLast().text().equals(PASSWORD));
             }
             admin.ask("ACL", "SETUSER", "reader", "on", ">reader", "%R~book:*", "+@search");
-            admin.ask("ACL", "SETUSER", "stranger", "on", ">stranger", "~other:*", "+@search", "+cluster|search");
+            admin.ask("ACL", "SETUSER", "stranger", "on", ">stranger", "~other:*", "+@search", "+cluster|search", "+eval");
             await().atMost(PATIENCE).until(() -> stranger.ask("AUTH", "stranger", "stranger").text().equals("OK"));
             await().atMost(PATIENCE).until(() -> reader.ask("AUTH", "reader", "reader").text().equals("OK"));
 
@@ -46,9 +46,10 @@ class ProtectedSearchTest {
             assertThat(reader.ask("FT.DROPINDEX", "books", "DD").text()).startsWith("NOPERM");
             for (String request : List.of("FT.SEARCH books *", "FT.AGGREGATE books *", "FT.EXPLAIN books *", "FT.TAGVALS books town",
                     "FT.SPELLCHECK books x", "FT.SYNDUMP books", "FT.SYNUPDATE books g x", "FT.PROFILE books SEARCH QUERY *",
-                    "FT.HYBRID books SEARCH x VSIM @v x", "FT.ALTER books SCHEMA ADD x TAG")) {
+                    "FT.HYBRID books SEARCH x VSIM @v x", "FT.ALTER books SCHEMA ADD x TAG", "FT.ALIASLIST books")) {
                 assertThat(stranger.ask(request.split(" ")).text()).as(request).startsWith("NOPERM");
             }
+            assertThat(stranger.ask("EVAL", "return redis.pcall('FT.INFO', 'books')", "0").text()).contains("keys of the index books");
             String cursor = admin.ask("FT.AGGREGATE", "books", "*", "WITHCURSOR", "COUNT", "5").items().getLast().text();
             assertThat(stranger.ask("FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found");
             assertThat(stranger.ask("CLUSTER", "SEARCH", "", "1:3,5:books,", "FT.CURSOR", "READ", "books", cursor).text())
