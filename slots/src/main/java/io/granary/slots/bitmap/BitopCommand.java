@@ -11,6 +11,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -83,7 +84,7 @@ public final class BitopCommand {
 
     private static void storeCompressed(SlotCall call, CompressedResult result) {
         int formerType = call.formerType(call.store(), call.lookupWrite(TARGET));
-        long head = result.create(call.store());
+        long head = result.create(call.store(), GrowingResult.inPlace(call));
         call.replaced(call.store(), formerType, call.attach(call.store(), TARGET, head, CompressedBitmap.KIND, SlotCall.NO_EXPIRY));
         call.changed(TARGET, "set");
     }

@@ -1,6 +1,7 @@
 package io.granary.slots.bitmap;
 
 import io.granary.resp.Segments;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
@@ -241,9 +242,10 @@ final class CompressedBitmap implements Bits {
     }
 
     /** Adds the bits of a chunk that has none yet. They must not lie in the bitmap's room. */
-    void add(long index, BitString chunk) {
+    void add(long index, BitString chunk, GrowingResult growth) {
         int bytes = ContainerWriter.write(chunk, room, Container.BYTES);
         if (bytes > 0) {
+            growth.add(bytes);
             add(index, room, Container.BYTES, bytes);
         }
     }

@@ -3,6 +3,7 @@ package io.granary.slots.bitmap;
 import static io.granary.resp.Segments.setByte;
 import static io.granary.resp.Segments.setShort;
 
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -35,15 +36,15 @@ final class CompressedResult implements BitOperation.Sources {
     }
 
     /** Returns the head of a new tree for the slot. */
-    long create(SlotStore store) {
+    long create(SlotStore store, GrowingResult growth) {
         try (Arena arena = Arena.ofConfined()) {
             room = arena.allocate(Container.BYTES);
             MemorySegment chunk = arena.allocate(Container.BYTES);
-            return CompressedBitmap.create(store, arena.allocate(CompressedBitmap.ROOM_BYTES), made -> fill(made, chunk));
+            return CompressedBitmap.create(store, arena.allocate(CompressedBitmap.ROOM_BYTES), made -> fill(made, chunk, growth));
         }
     }
 
-    private void fill(CompressedBitmap made, MemorySegment memory) {
+    private void fill(CompressedBitmap made, MemorySegment memory, GrowingResult growth) {
         made.extend(length * Byte.SIZE - 1);
         for (index = next(0); index * Container.BYTES < length; index = next(index + 1)) {
             long bytes = Math.min(Container.BYTES, length - index * Container.BYTES);
@@ -53,7 +54,7 @@ final class CompressedResult implements BitOperation.Sources {
             }
             BitString chunk = new BitString(memory, 0, bytes);
             operation.compute(this, chunk);
-            made.add(index, chunk);
+            made.add(index, chunk, growth);
         }
     }
 

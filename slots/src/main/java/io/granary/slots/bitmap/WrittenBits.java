@@ -1,6 +1,7 @@
 package io.granary.slots.bitmap;
 
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
@@ -57,9 +58,10 @@ final class WrittenBits {
     static void compress(SlotCall call, long record, Consumer<Bits> change) {
         SlotStore store = call.store();
         BitString string = record == SlotStore.NONE ? BitCommands.NOTHING : BitString.of(store, record);
+        GrowingResult growth = GrowingResult.inPlace(call);
         long head = CompressedBitmap.create(store, call.scratch(CompressedBitmap.ROOM_BYTES), made -> {
             for (long chunk = 0; chunk * Container.BYTES < string.length(); chunk++) {
-                made.add(chunk, string.chunk(chunk, MemorySegment.NULL));
+                made.add(chunk, string.chunk(chunk, MemorySegment.NULL), growth);
             }
             made.extend(string.length() * Byte.SIZE - 1);
             change.accept(made);
