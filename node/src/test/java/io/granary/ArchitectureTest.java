@@ -32,7 +32,6 @@ import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.resp.Segments;
 import io.granary.slots.Slot;
-import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.sources.SourceDefinition;
 import java.io.IOException;
@@ -82,7 +81,7 @@ class ArchitectureTest {
             "java.time.format.DateTimeFormatter", "java.math.BigDecimal", "java.math.BigInteger", "java.math.MathContext",
             "java.lang.Class", "java.lang.invoke.VarHandle", "java.lang.invoke.MethodHandle", "java.lang.foreign.Linker",
             "java.lang.foreign.MemoryLayout", "java.lang.foreign.StructLayout", "java.lang.foreign.MemorySegment",
-            "org.slf4j.Logger", "io.netty.util.AttributeKey");
+            "org.slf4j.Logger", "io.netty.util.AttributeKey", "java.lang.ScopedValue");
 
     private JavaClasses granary;
 
@@ -293,7 +292,6 @@ class ArchitectureTest {
     @Test
     void nothingStaticChanges() {
         check(fields().that().areStatic().and().areDeclaredInClassesThat().resideInAPackage("io.granary..")
-                .and().doNotHaveFullName(JavaHeap.class.getName() + ".budget")
                 .should(new ArchCondition<JavaField>("be final and of an unchangeable type") {
                     @Override
                     public void check(JavaField field, ConditionEvents events) {
@@ -302,12 +300,6 @@ class ArchitectureTest {
                         }
                     }
                 }));
-    }
-
-    /** The heap belongs to the process, so its budget is the one static field that changes. Nodes that share a JVM leave it alone. */
-    @Test
-    void onlyMainGivesTheHeapABudget() {
-        check(noClasses().that().doNotHaveSimpleName("Main").should().callMethod(JavaHeap.class, "budget", JavaHeap.Budget.class));
     }
 
     /** The content of an array can always change. So a static array must be private, with a name in capitals. */

@@ -13,6 +13,7 @@ import io.granary.node.shared.Sharing;
 import io.granary.node.system.Clock;
 import io.granary.node.system.RandomNames;
 import io.granary.node.tls.NodeTls;
+import io.granary.slots.keyspace.JavaHeap;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
 
@@ -25,10 +26,13 @@ record Foundation(
         Configuration configuration, Surroundings surroundings, NodeLog log, Shutdown shutdown, Sharing sharing, NodeCondition condition,
         Faults faults, NodeTls tls, RandomNames names, Transport transport, NodeFacts facts, SplittableRandom random) {
 
-    /** @param halt stops all commands after a fault */
+    /**
+     * @param halt stops all commands after a fault
+     * @param heap applies only if the node has the process for itself
+     */
     static Foundation of(
             Configuration configuration, Surroundings surroundings, NodeLog log, Shutdown shutdown, NodeCondition condition,
-            Runnable halt) {
+            Runnable halt, JavaHeap.Budget heap) {
         Clock clock = surroundings.clock();
         SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
         // first, because shared settings replace those of the node's own file
@@ -45,7 +49,7 @@ record Foundation(
                 names.get(), names.get(), clock.unixMs(), ProcessHandle.current().pid(), "granary-server",
                 configuration.file() == null ? "" : configuration.file().toString(), configuration.flag("cluster-enabled").value(),
                 transport.word());
-        Faults faults = new Faults(log, clock, shutdown, halt);
+        Faults faults = new Faults(log, clock, shutdown, halt, task -> surroundings.memory() == null ? task : JavaHeap.within(heap, task));
         return new Foundation(
                 configuration, surroundings, log, shutdown, sharing, condition, faults,
                 new NodeTls(configuration, clock, log, faults.threads()), names, transport, facts, random);

@@ -8,7 +8,6 @@ import io.granary.node.process.ServerProcess;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.rehearsal.Rehearsal;
-import io.granary.slots.keyspace.JavaHeap;
 import java.security.Security;
 
 /** The command {@code granary-server}. */
@@ -30,7 +29,6 @@ public final class Main {
     private static Server node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
             Node node = new Node(configuration, log, Surroundings.MACHINE.with(new ProcessMemory()), shutdown);
-            JavaHeap.budget(node::refusesHeap);
             return configuration.flag("rehearsal").value() ? new RehearsingNode(node, Rehearsal.Length.USUAL) : node;
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());

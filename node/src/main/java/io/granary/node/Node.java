@@ -92,7 +92,7 @@ public final class Node implements Server {
 
     /** {@code shutdown} is told when a client, or a fault of our own, ends the node. */
     public Node(Configuration configuration, NodeLog log, Surroundings surroundings, Shutdown shutdown) {
-        base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt);
+        base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt, this::refusesHeap);
         storage = Storage.of(base, this::allocator);
         clients = Clients.of(base, storage, this::table);
         peers = new Peers(base, storage, clients, this::loops, this::makeDurable, this::savedUpToNow);
@@ -227,7 +227,7 @@ public final class Node implements Server {
     }
 
     /** See {@link io.granary.slots.keyspace.JavaHeap.Budget}. */
-    boolean refusesHeap(long bytes, boolean ofClient) {
+    private boolean refusesHeap(long bytes, boolean ofClient) {
         ClientSession running = clients.registry().running();
         return (ofClient || running != null && !running.trusted()) && condition.budget().refuses(bytes);
     }

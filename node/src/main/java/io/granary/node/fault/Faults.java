@@ -12,6 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
 
 /**
  * Handles the faults of one node: exceptions that no input should cause.
@@ -34,6 +35,7 @@ public final class Faults {
     private final Clock clock;
     private final Shutdown shutdown;
     private final Runnable halt;
+    private final UnaryOperator<Runnable> scope;
     private final LongAdder count = new LongAdder();
     private final AtomicLong quietUntilNanos;
     private volatile long lastMs;
@@ -46,6 +48,12 @@ public final class Faults {
      * @param halt stops all further commands; called repeatedly, and while locks are held
      */
     public Faults(NodeLog log, Clock clock, Shutdown shutdown, Runnable halt) {
+        this(log, clock, shutdown, halt, UnaryOperator.identity());
+    }
+
+    /** @param scope wraps the whole work of each of the {@link #threads} */
+    public Faults(NodeLog log, Clock clock, Shutdown shutdown, Runnable halt, UnaryOperator<Runnable> scope) {
+        this.scope = scope;
         this.log = log;
         this.clock = clock;
         this.shutdown = shutdown;
@@ -55,7 +63,7 @@ public final class Faults {
 
     /** Makes threads that report here. */
     public NodeThreads threads() {
-        return new NodeThreads(this, false, null);
+        return new NodeThreads(this, scope, false, null);
     }
 
     /** Notes that the node closes its parts. From now on it is no fault if an executor refuses a task. */

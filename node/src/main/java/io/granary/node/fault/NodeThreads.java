@@ -12,6 +12,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,28 +32,30 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
     private static final long IDLE_SECONDS = 10;
 
     private final Faults faults;
+    private final UnaryOperator<Runnable> scope;
     private final boolean fatal;
     private final @Nullable ThreadPriority priority;
 
-    NodeThreads(Faults faults, boolean fatal, @Nullable ThreadPriority priority) {
+    NodeThreads(Faults faults, UnaryOperator<Runnable> scope, boolean fatal, @Nullable ThreadPriority priority) {
         this.faults = faults;
+        this.scope = scope;
         this.fatal = fatal;
         this.priority = priority;
     }
 
     /** Threads that change or store data or the role. A fault may leave such a change half made, so it ends the node. */
     public NodeThreads vital() {
-        return new NodeThreads(faults, true, priority);
+        return new NodeThreads(faults, scope, true, priority);
     }
 
     /** Threads with a priority. It does not apply to virtual threads and event loops. */
     public NodeThreads with(ThreadPriority wanted) {
-        return new NodeThreads(faults, fatal, wanted);
+        return new NodeThreads(faults, scope, fatal, wanted);
     }
 
     /** Starts a virtual thread, for a task that mostly waits. */
     public Thread startVirtual(String name, Runnable task) {
-        return named(Thread.ofVirtual(), name).start(task);
+        return named(Thread.ofVirtual(), name).start(scoped(task));
     }
 
     /** Starts a thread of the system. */
@@ -69,7 +72,7 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
 
     /** Runs each task on a thread of its own with a stack of this size. */
     public Executor withStack(String name, long stackBytes) {
-        return task -> named(Thread.ofPlatform().daemon().stackSize(stackBytes), name).start(task);
+        return task -> named(Thread.ofPlatform().daemon().stackSize(stackBytes), name).start(scoped(task));
     }
 
     /** Runs tasks in their order, on one thread that stays. */
@@ -86,7 +89,7 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
 
     /** Runs each task on a virtual thread of its own. */
     public ExecutorService virtual(String name) {
-        return Executors.newThreadPerTaskExecutor(named(Thread.ofVirtual(), name).factory());
+        return Executors.newThreadPerTaskExecutor(scoping(named(Thread.ofVirtual(), name).factory()));
     }
 
     /** Runs tasks after delays, on one thread. */
@@ -107,7 +110,7 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
         return new DefaultThreadFactory(group, true) {
             @Override
             protected Thread newThread(Runnable task, String name) {
-                Thread thread = super.newThread(task, name);
+                Thread thread = super.newThread(scoped(task), name);
                 thread.setUncaughtExceptionHandler(NodeThreads.this);
                 return thread;
             }
@@ -116,7 +119,16 @@ public final class NodeThreads implements Thread.UncaughtExceptionHandler {
 
     private ThreadFactory factory(String name) {
         Thread.Builder builder = named(Thread.ofPlatform().daemon().stackSize(STACK_BYTES), name);
-        return priority == null ? builder.factory() : priority.factory(builder);
+        return scoping(priority == null ? builder.factory() : priority.factory(builder));
+    }
+
+    private ThreadFactory scoping(ThreadFactory factory) {
+        return task -> factory.newThread(scoped(task));
+    }
+
+    /** The work of a thread, with the scoped values of its node. */
+    public Runnable scoped(Runnable work) {
+        return scope.apply(work);
     }
 
     private Thread.Builder named(Thread.Builder builder, String name) {

@@ -19,7 +19,7 @@ final class ClientThreads extends DefaultThreadFactory {
 
     @Override
     protected Thread newThread(Runnable task, String name) {
-        Thread thread = new ClientThread(threadGroup, task, name, STACK_BYTES);
+        Thread thread = new ClientThread(threadGroup, threads.scoped(task), name, STACK_BYTES);
         thread.setUncaughtExceptionHandler(threads);
         return thread;
     }

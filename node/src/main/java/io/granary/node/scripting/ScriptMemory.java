@@ -41,7 +41,7 @@ final class ScriptMemory {
      */
     static void requireBudget(long bytes, long grownBytes, boolean ofClient) {
         long needed = bytes + Math.clamp(grownBytes, 0, YOUNG_BYTES);
-        if (needed > SMALL_SCRIPT_BYTES && JavaHeap.budget().refuses(needed, ofClient)) {
+        if (needed > SMALL_SCRIPT_BYTES && JavaHeap.exceedsBudget(needed, ofClient)) {
             throw new LuaError("not enough memory for scripts. Give the node more memory (memory-limit), or lower maxmemory");
         }
     }

@@ -24,7 +24,7 @@ public final class HeapRoom {
         if (!JavaHeap.hasRoom(bytes)) {
             throw FULL;
         }
-        if (bytes > SMALL_BYTES && JavaHeap.budget().refuses(bytes, false)) {
+        if (bytes > SMALL_BYTES && JavaHeap.exceedsBudget(bytes, false)) {
             throw Errors.BEYOND_LIMIT;
         }
     }
@@ -54,7 +54,7 @@ public final class HeapRoom {
 
     /** Takes a part of a share. */
     public static void take(HeapShare share, long bytes) {
-        if (share.taken() % SMALL_BYTES + bytes >= SMALL_BYTES && JavaHeap.budget().refuses(bytes, true)) {
+        if (share.taken() % SMALL_BYTES + bytes >= SMALL_BYTES && JavaHeap.exceedsBudget(bytes, true)) {
             throw Errors.BEYOND_LIMIT;
         }
         if (!share.take(bytes)) {

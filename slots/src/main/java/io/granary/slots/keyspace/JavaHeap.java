@@ -32,8 +32,8 @@ public final class JavaHeap {
             .filter(pool -> pool.getType() == MemoryType.HEAP)
             .filter(pool -> pool.getName().contains("Old") || pool.getName().contains("Tenured")).toList();
 
-    /** Like the heap, it belongs to the process. */
-    private static volatile Budget budget = (_, _) -> false;
+    /** Parsers and indexes allocate far from any object of their node, so the thread carries the budget. */
+    private static final ScopedValue<Budget> BUDGET = ScopedValue.newInstance();
 
     /** The limit of the process, which may have no room for a heap of the full size. */
     @FunctionalInterface
@@ -45,13 +45,14 @@ public final class JavaHeap {
 
     private JavaHeap() {}
 
-    /** Only a node that has the process for itself calls this. */
-    public static void budget(Budget ofProcess) {
-        budget = ofProcess;
+    /** Returns a task that runs the given one within a budget. */
+    public static Runnable within(Budget budget, Runnable task) {
+        return () -> ScopedValue.where(BUDGET, budget).run(task);
     }
 
-    public static Budget budget() {
-        return budget;
+    /** Whether the budget of this thread, if it has one, {@linkplain Budget#refuses refuses} so many bytes. */
+    public static boolean exceedsBudget(long bytes, boolean ofClient) {
+        return BUDGET.isBound() && BUDGET.get().refuses(bytes, ofClient);
     }
 
     /** Whether there is room for so many further bytes. */
