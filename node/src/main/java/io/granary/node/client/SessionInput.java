@@ -65,7 +65,7 @@ final class SessionInput {
             releaseIfClosing();
         } else if (session.registry().evicts(session, bytes)) {
             session.close();
-        } else if (expectsMuch() && session.registry().refusesRequest(session, bytes)) {
+        } else if (expectsMuch() && session.registry().refusesRequest(session, ofFirstRequest(bytes))) {
             session.refuseUnfinished(Errors.BEYOND_LIMIT.text());
         } else {
             if (!waiting.takeBack(read)) {
@@ -86,6 +86,11 @@ final class SessionInput {
         wideReadsLeft--;
         // A request that arrives in one read does not ask the memory budget.
         return session.mayRun() && !session.ofPrimary() && !session.registry().isLowOnMemory() ? buffers.wideRoom() : null;
+    }
+
+    /** How many of the received bytes certainly belong to the incomplete request. Further requests may follow it in the same read. */
+    private long ofFirstRequest(long bytes) {
+        return Math.min(bytes, waiting.size() + session.decoder().missing());
     }
 
     /** Whether the bytes that wait are an incomplete request of a client that sends much. Another handler reads for a primary. */

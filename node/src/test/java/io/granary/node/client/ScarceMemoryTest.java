@@ -50,6 +50,11 @@ class ScarceMemoryTest {
     }
 
     @Test
+    void aPipelineIsNoLargeRequest() {
+        assertThat(loop.connect().send(request("GET", "x".repeat(120 * KB)).repeat(8))).isEqualTo("$-1\r\n".repeat(8));
+    }
+
+    @Test
     void aProtectedClientIsServed() {
         assertThat(loop.connect().send(request("CLIENT", "NO-EVICT", "on") + request("SET", "large", "x".repeat(KB * KB))))
                 .isEqualTo("+OK\r\n+OK\r\n");
