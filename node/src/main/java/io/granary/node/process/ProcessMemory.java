@@ -12,8 +12,7 @@ public final class ProcessMemory implements MemoryMeter {
 
     private final @Nullable ControlGroup group = ControlGroup.ofThisProcess();
     private volatile long groupLimitBytes = Long.MAX_VALUE;
-    /** The size of the Java heap without garbage, as far as collections have shown it. */
-    private volatile long neededHeapBytes = Runtime.getRuntime().totalMemory();
+    private final GrownHeap heap = new GrownHeap(Runtime.getRuntime()::totalMemory, System::gc);
 
     @Override
     public long limitBytes() {
@@ -32,14 +31,7 @@ public final class ProcessMemory implements MemoryMeter {
 
     @Override
     public void release(long worthwhileBytes) {
-        Runtime heap = Runtime.getRuntime();
-        long needed = neededHeapBytes;
-        if (heap.totalMemory() > needed + worthwhileBytes) {
-            System.gc();
-            // What has survived may belong to a script that ends soon. So it takes several collections to accept a larger heap.
-            needed = (needed + heap.totalMemory()) / 2;
-        }
-        neededHeapBytes = Math.min(needed, heap.totalMemory());
+        heap.collectIfDue(worthwhileBytes);
         FreePages.ofLibrary().releaseNative();
     }
 }

@@ -1,0 +1,43 @@
+package io.granary.node.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class GrownHeapTest {
+
+    private long size = 20;
+    private long alive = 20;
+    private int collections;
+    private final GrownHeap heap = new GrownHeap(() -> size, () -> {
+        collections++;
+        size = alive;
+    });
+
+    private int collectionsIn(int occasions) {
+        collections = 0;
+        for (int i = 0; i < occasions; i++) {
+            heap.collectIfDue(8);
+        }
+        return collections;
+    }
+
+    @Test
+    void onlyAHeapThatHasGrownIsCollected() {
+        size = 28;
+        assertThat(collectionsIn(100)).isZero();
+        size = 29;
+        assertThat(collectionsIn(1)).isOne();
+        assertThat(collectionsIn(100)).isZero();
+    }
+
+    @Test
+    void livingObjectsCostFewPausesAndAreCollectedAfterTheirEnd() {
+        size = 50;
+        alive = 50;
+        assertThat(collectionsIn(1000)).isEqualTo(10);
+        alive = 20;
+        assertThat(collectionsIn(1000)).isOne();
+        assertThat(size).isEqualTo(20);
+    }
+}
