@@ -96,6 +96,12 @@ class SimulatedStepsTest {
 
     @Simulated
     @Tag("system")
+    void aClusterKeepsItsWritesWhileNodesRunOutOfMemory(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.shortOfMemory());
+    }
+
+    @Simulated
+    @Tag("system")
     void aClusterKeepsTheKeysOfAnUndo(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.undoing());
     }

@@ -28,7 +28,8 @@ public final class ClusterClient implements AutoCloseable {
     /** The beginnings of errors that drivers and applications answer with another attempt. */
     private static final List<String> NOT_DONE = List.of(
             "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF", "UNBLOCKED",
-            "ERR Script attempted to execute a command while the cluster is down");
+            "ERR Script attempted to execute a command while the cluster is down",
+            "OOM command not allowed when used memory > 'memory-limit'");
     /** Stands before such an error if EXEC itself gets it. */
     private static final String REFUSED_EXEC = "EXECABORT Transaction discarded because of: ";
 

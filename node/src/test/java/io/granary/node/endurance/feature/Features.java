@@ -73,6 +73,12 @@ public final class Features {
         return List.of(new UndoneFlushes());
     }
 
+    /** Nodes run out of memory for a while. */
+    public static List<Feature> shortOfMemory() {
+        Load load = new Load(List.of("{a}", "{b}"), Safety.ACKNOWLEDGED, false);
+        return List.of(new MemoryShortages(), new VersionedValues(load), new KeysWrittenOnce(load));
+    }
+
     /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
     public static List<Feature> histories(boolean linearizableReads) {
         return List.of(new Histories(linearizableReads));
