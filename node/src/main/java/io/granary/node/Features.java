@@ -103,7 +103,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
 
     private static NodeFeature undo(Foundation base, Storage storage, Peers peers, Copies copies, Node node) {
         return new FlushUndo(
-                storage.keyspace(), base.condition(), base.configuration(), Machine.memoryBytes(), Machine::availableBytes,
+                storage.keyspace(), base.condition(), base.configuration(), Machine.memoryBytes(),
                 new FlushUndo.Services(
                         peers::view, node::table, node::background, () -> new MovedKeys(peers.nodes()),
                         copies.persistence().saves()::replaced, base.clock(), base.faults(), base.log()));

@@ -27,6 +27,9 @@ public final class ActiveDefrag {
     /** How often the node tries again to free slabs whose cells could not move. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** Both thresholds are so many times lower shortly before the memory limit makes the node refuse requests. */
+    private static final int URGENCY = 3;
+
     private final Keyspace keyspace;
     private final Compaction compaction;
     private final NodeCondition condition;
@@ -95,15 +98,15 @@ public final class ActiveDefrag {
             retriedNanos = nowNanos;
             compaction.retry();
         }
-        long dataBytes = Math.max(1, keyspace.usedMemory());
-        long tolerated = enabled.value() ? Math.max(ignoredBytes.value(), dataBytes / 100 * lowerPercent.value()) : Long.MAX_VALUE;
+        long baseBytes = Math.max(1, keyspace.usedMemory() / (condition.budget().isNearReserve() ? URGENCY : 1));
+        long tolerated = enabled.value() ? Math.max(ignoredBytes.value(), baseBytes / 100 * lowerPercent.value()) : Long.MAX_VALUE;
         if (!mayWork() || !compaction.work(tolerated, visitsMax.value(), () -> clock.nanos() - nowNanos >= sliceNanos)) {
             endedNanos.addAndGet(currentNanos());
             effort = 0;
             return IDLE;
         }
         begunNanos = effort == 0 ? nowNanos : begunNanos;
-        int percent = compaction.isRequested() ? effortMax.intValue() : effortFor(100.0 * compaction.wastedBytes() / dataBytes);
+        int percent = compaction.isRequested() ? effortMax.intValue() : effortFor(100.0 * compaction.wastedBytes() / baseBytes);
         long pauseNanos = sliceNanos * (100 - percent) / percent;
         dueNanos = clock.nanos() + pauseNanos;
         effort = percent;

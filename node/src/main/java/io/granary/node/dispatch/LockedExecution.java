@@ -4,7 +4,6 @@ import io.granary.node.changes.UnitLog;
 import io.granary.node.client.ClientSession;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.routing.Router;
-import io.granary.node.system.Machine;
 import io.granary.node.transaction.Transaction;
 import io.granary.resp.ArgumentTooLongException;
 import io.granary.resp.ReplyBuffer;
@@ -58,7 +57,7 @@ final class LockedExecution {
         this.log = services.log();
         this.refusals = refusals;
         this.statistics = statistics;
-        longReplies = new LongReplies(Machine::availableBytes, services.condition().budget());
+        longReplies = new LongReplies(services.condition().budget());
         // the client does not get the replies that its script reads
         replies.watch(bytes -> longReplies.check(bytes, waiting -> !call.isOfScript()
                 && call.caller() instanceof ClientSession client && client.endsIfSlow(waiting)));

@@ -3,7 +3,6 @@ package io.granary.node.dispatch;
 import io.granary.node.process.MemoryBudget;
 import io.granary.resp.ReplyBuffer;
 import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
 
 /**
  * Ends commands whose reply becomes too long, such as {@code SRANDMEMBER key -1000000000}. A reply is in memory as a whole before its
@@ -16,19 +15,16 @@ final class LongReplies {
 
     static final String NO_MEMORY = "ERR the reply needs more memory than this server has left";
 
-    /** The available memory is measured only once for so many bytes, because that reads files of the system. */
+    /** The budget is asked only once for so many bytes, because that reads files of the system. */
     private static final long MEASURED_BYTES = 8L << 20;
 
-    private final LongSupplier availableBytes;
     private final MemoryBudget budget;
 
     /** Whether the running command may be ended. */
     private boolean mayEnd;
 
-    /** @param availableBytes the memory that the machine has left */
-    LongReplies(LongSupplier availableBytes, MemoryBudget budget) {
+    LongReplies(MemoryBudget budget) {
         this.budget = budget;
-        this.availableBytes = availableBytes;
     }
 
     void begin(boolean writes) {
@@ -40,8 +36,7 @@ final class LongReplies {
     }
 
     /**
-     * Ends the running command if the output buffer limit of its client is exceeded, if the budget has no room for more, or if its
-     * reply has taken half of the memory that the machine had left.
+     * Ends the running command if the output buffer limit of its client is exceeded, or if the budget has no room for more.
      *
      * @param bytes the length of the replies that are not sent yet
      * @param endsClient closes the client if so many bytes exceed its limit; returns whether it is closed
@@ -53,14 +48,8 @@ final class LongReplies {
         if (endsClient.test(bytes)) {
             throw new ReplyTooLongException("ERR the client is closed");
         }
-        if (bytes % MEASURED_BYTES >= ReplyBuffer.WATCHED_BYTES) {
-            return;
-        }
-        if (budget.refuses(MEASURED_BYTES)) {
-            throw new ReplyTooLongException(NO_MEMORY + " (memory-limit)");
-        }
-        if (bytes > availableBytes.getAsLong()) {
-            throw new ReplyTooLongException(NO_MEMORY);
+        if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && budget.refusesGrowth(bytes, MEASURED_BYTES)) {
+            throw new ReplyTooLongException(budget.isLimited() ? NO_MEMORY + " (memory-limit)" : NO_MEMORY);
         }
     }
 }

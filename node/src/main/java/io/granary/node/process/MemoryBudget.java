@@ -4,6 +4,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
+import io.granary.node.system.Machine;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +13,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one limit for all memory of a node: {@code memory-limit}, or that of its control group. Without a limit, it refuses nothing.
+ * The one limit for all memory of a node: {@code memory-limit}, or that of its control group. Without a limit, only
+ * {@link #isLow} and {@link #refusesGrowth} have an effect: they also protect the machine.
  *
  * <p>No consumer has a share of its own, and none reserves anything. The budget adds up the counters of the {@linkplain MemoryPart parts}
  * and the {@link UncountedMemory}. What is left below the limit decides the {@link MemoryPressure}, in steps of about 1/64 of the limit:
@@ -43,6 +45,8 @@ public final class MemoryBudget {
 
     /** The part of the pages that gaps take before compaction begins. */
     private static final long GAPS_DIVISOR = 32;
+    /** A machine is low on memory if less than this part is available. */
+    private static final long MACHINE_DIVISOR = 16;
     private static final long LIMIT_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long REFUSAL_LASTS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -78,7 +82,7 @@ public final class MemoryBudget {
         applyLimit();
     }
 
-    /** Refuses nothing. */
+    /** A budget without a limit. */
     public static MemoryBudget unlimited() {
         return new MemoryBudget(Configuration.initial(), null, Clock.SYSTEM);
     }
@@ -236,6 +240,11 @@ public final class MemoryBudget {
         return knownFreeBytes - RESERVE_STEPS * stepBytes();
     }
 
+    /** Whether less than a step was left beside the reserve at the latest check. */
+    public boolean isNearReserve() {
+        return knownRoomBytes() < stepBytes();
+    }
+
     /** Whether there is room for so many further bytes, if necessary after free pages have gone back to the system. */
     public boolean hasRoom(long bytes) {
         return roomBytes() >= bytes
@@ -247,24 +256,35 @@ public final class MemoryBudget {
         return isLimited() && noted(!hasRoom(bytes));
     }
 
+    /** As {@link #refuses}, for a buffer without a bound. It also takes no more than half of the memory that the machine had left. */
+    public boolean refusesGrowth(long heldBytes, long addedBytes) {
+        return refuses(addedBytes) || heldBytes > Machine.availableBytes();
+    }
+
+    /** Whether the node or its machine needs the memory that is kept only as a precaution. It reads files of the system. */
+    public boolean isLow() {
+        return pressure.reaches(MemoryPressure.LOW) || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
+    }
+
     /** A consumer may keep so many bytes under any pressure. A healthy replica or client is a little behind, too. */
     public long keptBytes() {
         return stepBytes() / 2;
     }
 
-    /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first: the largest kind of buffers. */
+    /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first. */
     public boolean mustGiveWay(MemoryPart part, long heldBytes) {
         return isLimited() && heldBytes > keptBytes() && !hasRoom(0)
-                && noted(pressure == MemoryPressure.FULL || isLargest(part, Math.max(heldBytes, bytes(part))));
+                && noted(pressure == MemoryPressure.FULL || isCause(part, Math.max(heldBytes, bytes(part))));
     }
 
-    private boolean isLargest(MemoryPart part, long bytes) {
+    /** The cause is the largest kind of buffers. Those with a spool may take a step, which they need although the disk keeps up. */
+    private boolean isCause(MemoryPart part, long bytes) {
         for (MemoryPart other : PARTS) {
             if (other != part && other.isBuffer() && bytes(other) > bytes) {
                 return false;
             }
         }
-        return true;
+        return part == MemoryPart.CLIENTS || bytes > stepBytes();
     }
 
     private boolean noted(boolean refused) {
@@ -284,10 +304,19 @@ public final class MemoryBudget {
      * to data. A large script or search lowers it no further than to {@code maxmemory auto}.
      */
     public long dataBytesMax() {
+        return dataBytesLeaving(DATA_STEPS * stepBytes());
+    }
+
+    /** As {@link #dataBytesMax}, for data that leave no room for large requests, and only just keep the node from being full. */
+    public long tightDataBytesMax() {
+        return dataBytesLeaving(stepBytes() + keptBytes() + bytes(MemoryPart.LOG));
+    }
+
+    private long dataBytesLeaving(long freeBytes) {
         if (!isLimited()) {
             return NO_LIMIT;
         }
-        long pageBytes = limitBytes - DATA_STEPS * stepBytes() - runtimeBytes();
+        long pageBytes = limitBytes - freeBytes - runtimeBytes();
         return Math.max(automaticBytes(), pageBytes - pageBytes / GAPS_DIVISOR);
     }
 

@@ -57,6 +57,16 @@ class ActiveDefragTest {
     }
 
     @Test
+    void aNodeNearItsLimitToleratesFewerGaps() {
+        try (TestNode node = TestNode.start("--active-defrag-threshold-lower", "1000"); Connection client = node.connect()) {
+            thinOut(client);
+            assertThat(memory(client, "allocator_frag_bytes")).isGreaterThan(8 * MEGABYTE);
+            client.configure("memory-limit", "10mb");
+            awaitCompaction(client);
+        }
+    }
+
+    @Test
     void memoryPurgeStartsACompactionThatIsNoChangeOfAnyKey() {
         try (TestNode node = TestNode.start("--activedefrag", "no", "--notify-keyspace-events", "KEA");
                 Connection client = node.connect(); Connection watcher = node.connect(); Connection blocked = node.connect()) {

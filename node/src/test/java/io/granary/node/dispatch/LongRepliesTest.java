@@ -3,18 +3,29 @@ package io.granary.node.dispatch;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.node.config.Configuration;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.system.Clock;
 import org.junit.jupiter.api.Test;
 
 class LongRepliesTest {
 
-    private final LongReplies replies = new LongReplies(() -> 100, MemoryBudget.unlimited());
+    private static final long BEYOND_ANY_MACHINE = 1L << 60;
+
+    private final LongReplies replies = new LongReplies(MemoryBudget.unlimited());
 
     @Test
-    void aReplyMayTakeHalfOfTheMemoryThatWasLeft() {
+    void withoutALimitAReplyEndsBeforeTheMachineIsFull() {
         replies.begin(false);
         assertThatCode(() -> replies.check(100, _ -> false)).doesNotThrowAnyException();
-        assertThatThrownBy(() -> replies.check(101, _ -> false)).hasMessage(LongReplies.NO_MEMORY);
+        assertThatThrownBy(() -> replies.check(BEYOND_ANY_MACHINE, _ -> false)).hasMessage(LongReplies.NO_MEMORY);
+    }
+
+    @Test
+    void aReplyEndsAtTheLimit() {
+        LongReplies limited = new LongReplies(new MemoryBudget(Configuration.of("--memory-limit", "4mb"), null, Clock.SYSTEM));
+        limited.begin(false);
+        assertThatThrownBy(() -> limited.check(8 << 20, _ -> false)).hasMessage(LongReplies.NO_MEMORY + " (memory-limit)");
     }
 
     @Test

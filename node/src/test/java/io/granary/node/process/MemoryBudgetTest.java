@@ -141,6 +141,15 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void theBatchesOfASpoolDoNotPayForGaps() {
+        take(MemoryPart.GAPS, 75);
+        assertThat(take(MemoryPart.LOG, 12)).isEqualTo(MemoryPressure.SHORT);
+        assertThat(budget.mustGiveWay(MemoryPart.LOG, 12 * MB)).isFalse();
+        assertThat(take(MemoryPart.LOG, 17)).isEqualTo(MemoryPressure.SHORT);
+        assertThat(budget.mustGiveWay(MemoryPart.LOG, 17 * MB)).isTrue();
+    }
+
+    @Test
     void neitherBuffersNorScriptsTakeTheRoomOfTheData() {
         take(MemoryPart.CLIENTS, 60);
         assertThat(budget.dataBytesMax()).isEqualTo((1024 - 48 - 140) * MB / 32 * 31);

@@ -20,7 +20,6 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
-import io.granary.node.process.MemoryPressure;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -33,7 +32,6 @@ import io.granary.slots.keyspace.FlushedKeys;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +41,6 @@ public final class FlushUndo implements NodeFeature {
 
     private static final long PERIOD_MS = 100;
 
-    /** The node gives the keys up when less than this part of the machine's memory is available. */
-    private static final int SPARE_SHARE = 16;
     /**
      * Above this part of the machine's memory, or above {@code maxmemory}, the node keeps only the largest flush. Some programs flush again
      * and again.
@@ -59,7 +55,6 @@ public final class FlushUndo implements NodeFeature {
     private final NodeCondition condition;
     private final LongSetting seconds;
     private final LongSetting maxmemory;
-    private final LongSupplier availableBytes;
     private final long memoryBytes;
     private final Services services;
     /** Applications wait for their keys. */
@@ -80,20 +75,14 @@ public final class FlushUndo implements NodeFeature {
             Supplier<@Nullable ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
             Supplier<MovedKeys> moved, Runnable changed, Clock clock, Faults faults, NodeLog log) {}
 
-    /**
-     * @param memoryBytes the memory of the machine
-     * @param availableBytes how much of it is available now
-     */
-    public FlushUndo(
-            Keyspace keyspace, NodeCondition condition, Configuration configuration, long memoryBytes, LongSupplier availableBytes,
-            Services services) {
+    /** @param memoryBytes the memory of the machine */
+    public FlushUndo(Keyspace keyspace, NodeCondition condition, Configuration configuration, long memoryBytes, Services services) {
         this.keyspace = keyspace;
         threads = services.faults().threads().with(ThreadPriority.PROMPT);
         this.flushed = keyspace.flushed();
         this.condition = condition;
         this.seconds = configuration.number("undo-flush-seconds");
         this.maxmemory = configuration.number("maxmemory");
-        this.availableBytes = availableBytes;
         this.memoryBytes = memoryBytes;
         this.services = services;
         keyspace.onFlush(_ -> flushedAgain());
@@ -224,8 +213,7 @@ public final class FlushUndo implements NodeFeature {
     /** Data that the node loads from a primary need as much memory again. */
     private boolean isMemoryNeeded() {
         long region = keyspace.memory().size();
-        return condition.loading() || condition.awaitsData() || availableBytes.getAsLong() < memoryBytes / SPARE_SHARE
-                || condition.budget().pressure().reaches(MemoryPressure.LOW)
+        return condition.loading() || condition.awaitsData() || condition.budget().isLow()
                 || keyspace.memory().pageBytes() > region - region / 4;
     }
 
