@@ -9,7 +9,9 @@ import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,6 +90,56 @@ class MemoryLimitTest {
         try (TestNode after = node("20mb", "--dir", folder.toString()); Connection client = after.connect()) {
             await().until(() -> client.cli("PROBLEMS").contains("its memory is full"));
             assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(keys));
+        }
+    }
+
+    /** These data are above the size at which a node without {@code maxmemory} stops their growth. */
+    private void saveNearlyAllThatFits(Path folder) {
+        try (TestNode node = node("0", "--dir", folder.toString(), "--memory-limit", "16640kb"); Connection client = node.connect()) {
+            assertThat(write(client, 20)).isEqualTo(REFUSED);
+            assertThat(client.cli("SAVE")).isEqualTo("OK");
+        }
+    }
+
+    @Simulated
+    void storedDataThatJustFitKeepTheirRoom(@TempDir Path folder) {
+        saveNearlyAllThatFits(folder);
+        try (TestNode node = node("0", "--dir", folder.toString()); Connection client = node.connect()) {
+            await().until(() -> client.cli("PROBLEMS").contains("memory-full"));
+            IntStream.range(0, 20).forEach(i -> client.ask("DEL", "key" + i));
+            await().pollDelay(Duration.ofSeconds(2)).until(() -> !client.cli("PROBLEMS").contains("memory-full"));
+            assertThat(IntStream.range(0, 20).mapToObj(i -> client.cli("SET", "key" + i, "y".repeat(VALUE_BYTES)))).containsOnly(WRITTEN);
+            assertThat(write(client, 1)).isEqualTo(REFUSED);
+        }
+    }
+
+    @Simulated
+    void aMaxmemoryThatJustFitsKeepsItsMeaning() {
+        try (TestNode node = node("14900kb"); Connection client = node.connect()) {
+            write(client, 14);
+            while (info(client, "mem_budget_data") + 2 * VALUE_BYTES < info(client, "maxmemory")) {
+                assertThat(client.cli("SET", "key" + keys++, "x".repeat(VALUE_BYTES))).isEqualTo(WRITTEN);
+                assertThat(info(client, "evicted_keys")).isZero();
+            }
+            assertThat(write(client, 4)).isEqualTo(WRITTEN);
+            assertThat(info(client, "memory_limit_used")).isLessThan(16 * MB);
+        }
+    }
+
+    @Simulated
+    void aCompressedBitmapThatDoesNotFitIsRefusedAndLeavesNothing() {
+        try (TestNode node = node("0", "--memory-limit", "0", "--bitmap-default-roaring", "yes"); Connection client = node.connect()) {
+            client.ask("SET", "dense", "U".repeat(3 << 20));
+            client.ask("SETRANGE", "sparse", Long.toString(3 * MB), "x");
+            client.ask("BITOP", "OR", "compressed", "dense");
+            long dataBytes = info(client, "mem_budget_data");
+            client.configure("memory-limit", Long.toString(info(client, "memory_limit_used") + 2 * MB));
+            assertThat(client.cli("BITOP", "NOT", "result", "compressed")).contains(BEYOND_LIMIT);
+            await().until(() -> info(client, "mem_budget_data") < dataBytes + MB / 8);
+            assertThat(client.cli("SETBIT", "dense", "0", "1")).contains(BEYOND_LIMIT);
+            await().until(() -> info(client, "mem_budget_data") < dataBytes + MB / 8);
+            assertThat(client.ask("GETRANGE", "dense", "0", "0").text()).isEqualTo("U");
+            assertThat(client.cli("BITOP", "NOT", "result", "sparse")).doesNotContain("(error)");
         }
     }
 

@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
  * The size up to which the {@link MemoryBudget} lets the data grow. It matters if {@code maxmemory} is not set, or is too high.
  *
  * <p>The ceiling stops growth, but never sinks below the data. So neither a start with too many data, nor a lower limit, nor a large buffer
- * evicts a key. Only a write does, to make room for itself. From any thread.
+ * evicts a key. Only a write does, to make room for itself.
+ *
+ * <p>The usual ceiling leaves room for buffers. A node may have run without this room before it had a limit. So its {@code maxmemory} and
+ * the data that it has loaded come first, as far as they fit at all. From any thread.
  */
 final class DataCeiling {
 
@@ -22,16 +25,30 @@ final class DataCeiling {
     private final MemoryBudget budget;
     private volatile long bytes = Long.MAX_VALUE;
     private volatile boolean near;
+    /** The size of the data when the ceiling began to apply. */
+    private volatile long loadedBytes;
 
     DataCeiling(MemoryBudget budget) {
         this.budget = budget;
     }
 
     /** @param applies false while the data come from a file or a primary */
-    void follow(long dataBytes, boolean applies) {
-        long fitting = budget.dataBytesMax();
+    void follow(long dataBytes, long maxmemory, boolean applies) {
+        if (bytes == Long.MAX_VALUE) {
+            loadedBytes = dataBytes;
+        }
+        long fitting = fittingBytes(maxmemory);
         bytes = applies ? Math.max(fitting, Math.min(bytes, dataBytes)) : Long.MAX_VALUE;
         near = budget.pressure() != MemoryPressure.NONE || dataBytes > fitting / 2;
+    }
+
+    private long fittingBytes(long maxmemory) {
+        long usual = budget.dataBytesMax();
+        if (Math.max(maxmemory, loadedBytes) <= usual) {
+            return usual;
+        }
+        long tight = budget.tightDataBytesMax();
+        return Math.max(usual, maxmemory > 0 && maxmemory <= tight ? maxmemory : Math.min(loadedBytes, tight));
     }
 
     /** The highest number if there is no ceiling. */

@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The limits for the data: {@code maxmemory} and the {@link DataCeiling}. Each thread that adds data enforces them with a
@@ -119,7 +120,7 @@ public final class MemoryGuard implements AutoCloseable {
     private void followBudget() {
         // in this order, so that the size is not that of a load which has just ended
         boolean applies = !condition.loading() && !condition.replica();
-        ceiling.follow(takenBytes(), applies);
+        ceiling.follow(takenBytes(), limit.value(), applies);
         tellWriters();
     }
 
@@ -237,14 +238,16 @@ public final class MemoryGuard implements AutoCloseable {
         return ceiling.stallsWrites();
     }
 
-    /** As {@link KeyRemover#refusal}, for data that the node adds by itself. Returns whether there is room. From any thread. */
-    public boolean roomLeft() {
+    /** As {@link KeyRemover#refusal}, for data that the node adds by itself. From any thread. */
+    public @Nullable CommandException refusal() {
+        // no event loop reviews the budget after such writes, and a standby may go on until the node is full
+        budget.recount();
         if (!ceiling.isClosed() && (freeBelowBoth() >= 0 || toleratesCopy())) {
-            return true;
+            return null;
         }
         ownTurn.lock();
         try {
-            return own.refusal(0) == null;
+            return own.refusal(0);
         } finally {
             ownTurn.unlock();
         }

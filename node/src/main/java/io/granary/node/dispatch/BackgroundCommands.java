@@ -168,9 +168,9 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         wakeReaders();
     }
 
-    /** Whether the memory limit allows further data, after keys were evicted. The caller holds no lock. */
-    public boolean hasRoom() {
-        return services.condition().paused() || services.memory().roomLeft();
+    /** The error that names the limit if the node has no room for further data, even after evictions. The caller holds no lock. */
+    public @Nullable CommandException memoryRefusal() {
+        return services.condition().paused() ? null : services.memory().refusal();
     }
 
     /** Whether the node would evict keys after it has got a new key that takes so many bytes. */

@@ -79,6 +79,20 @@ class FullTargetTest extends EmbeddedStories {
         }
     }
 
+    @Test
+    void anImportStopsAtTheMemoryLimitAndContinuesWhenItIsRaised() throws IOException {
+        String any = startCache(1, "0");
+        tell(0, "CONFIG", "SET", "memory-limit", "5mb");
+        try (EmbeddedCluster old = server("key:")) {
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "10").err()).contains("memory-limit");
+            assertThat(keys(cluster.node(0))).isPositive().isGreaterThanOrEqualTo(KEYS - keys(old.node(0)));
+
+            tell(0, "CONFIG", "SET", "memory-limit", "64mb");
+            Run.expecting(0, "import", any, "--from", old.node(0).address());
+            assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+        }
+    }
+
     /** The estimate gives each primary half of the keys. */
     @Test
     void anImportStopsBeforeTheOwnerOfAHashTagIsFull() throws IOException {

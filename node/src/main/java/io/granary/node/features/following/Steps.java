@@ -17,6 +17,7 @@ import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.DatabaseNumbers;
@@ -61,8 +62,8 @@ final class Steps {
     /** Whether the standalone servers belong to the target, too. */
     private final boolean standby;
 
-    /** Whether the memory was full at the last check. */
-    private boolean full;
+    /** The error for steps that add data; null if there was room at the last check. */
+    private @Nullable CommandException full;
 
     // the present CLEAR: the keys that it keeps, and where its scan continues
     private @Nullable KeptNames kept;
@@ -100,7 +101,7 @@ final class Steps {
 
     /** Checks whether the next steps may add data. Steps that only delete need no room, and may make it. The caller holds no lock. */
     void checkMemory() {
-        full = !commands.hasRoom();
+        full = commands.memoryRefusal();
     }
 
     /** SELECT, with the number of a database at the upstream. Those of standalone servers have the numbers of an RDB. */
@@ -362,8 +363,8 @@ final class Steps {
 
     /** Whether the memory allows the step. Otherwise this notes a refusal. */
     private boolean hasRoom() {
-        if (full && grows && !early) {
-            refusal = new Failed(Errors.OUT_OF_MEMORY.text());
+        if (full != null && grows && !early) {
+            refusal = new Failed(full.text());
         }
         return refusal == null;
     }

@@ -117,8 +117,8 @@ final class Loads {
 
     /** Stores a row, unless the key has changed meanwhile. */
     private void store(BackgroundCommands commands, KeyLoad load, @Nullable Row row, int tries) {
-        if (row != null && !commands.hasRoom()) {
-            fail(load, "has a value for which there is no memory: maxmemory is reached");
+        if (row != null && commands.memoryRefusal() != null) {
+            fail(load, "has a value for which there is no memory: maxmemory or memory-limit is reached");
             return;
         }
         List<Frame> replies = new ArrayList<>();

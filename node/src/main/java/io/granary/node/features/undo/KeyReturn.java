@@ -185,7 +185,7 @@ final class KeyReturn {
 
     /** Writes some keys. Returns why the node does not accept them at this moment, or an empty text. */
     private String write(DetachedTable table, BackgroundCommands commands) {
-        if (!commands.hasRoom()) {
+        if (commands.memoryRefusal() != null) {
             stop("the memory is full");
             return "";
         }

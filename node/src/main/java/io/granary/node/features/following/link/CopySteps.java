@@ -12,7 +12,6 @@ import io.granary.node.features.following.StepRefusal.Rejected;
 import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.features.following.link.Place.Stage;
 import io.granary.slots.SlotSet;
-import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
@@ -95,7 +94,7 @@ final class CopySteps {
             try (Owners owners = connections.get()) {
                 send(progress.rewind(), owners);
             } catch (StepException refused) {
-                lacksRoom = refused.refusal().text().equals(Errors.OUT_OF_MEMORY.text());
+                lacksRoom = refused.refusal().text().startsWith("OOM command not allowed");
                 // after any other failure, an owner may have lost these values
                 shrunk &= lacksRoom;
                 recover(refused.refusal());
