@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.Slot;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.InfoText;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +15,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A primary and its replica at their {@code maxmemory}, and the events that need more memory. Two empty primaries are their voters. */
 final class FullShard {
@@ -74,8 +77,15 @@ final class FullShard {
         awaitReplica();
     }
 
-    long dataMb() throws IOException {
+    private long dataMb() throws IOException {
         return primary.info("memory").number("used_memory_dataset") / MB;
+    }
+
+    /** The largest parts of the primary's budget. */
+    String partsMb() throws IOException {
+        InfoText info = primary.info("memory");
+        return Stream.of("data", "gaps", "runtime").map(part -> part + " " + info.number("mem_budget_" + part) / MB + " MB")
+                .collect(Collectors.joining(", "));
     }
 
     // ---- the events ----

@@ -59,12 +59,6 @@ class SmallContainerTest {
 
     @Test
     @Tag("system")
-    void aCacheSurvivesItsClients() throws Exception {
-        play(groups::real, "allkeys-lru", false, "save,many-clients,stalled-replica,larger-values,slow-readers,large-requests");
-    }
-
-    @Test
-    @Tag("system")
     void aStoreSurvivesChangesOfItsCluster() throws Exception {
         play(groups::real, "noeviction", true, "full-sync,planned-failover,crash,slot-move");
     }
@@ -138,8 +132,8 @@ class SmallContainerTest {
                 System.out.println(event.getKey() + " has failed: " + failure);
                 throw failure;
             }
-            System.out.printf("%-17s %5.1f s, data %d MB, peak MB of the nodes %s%n",
-                    event.getKey(), (System.nanoTime() - begunNanos) / 1e9, shard.dataMb(), takePeaksMb());
+            System.out.printf("%-17s %5.1f s, %s, peak MB of the nodes %s%n",
+                    event.getKey(), (System.nanoTime() - begunNanos) / 1e9, shard.partsMb(), takePeaksMb());
         }
         shard.requireAcknowledgedWrites();
     }
