@@ -34,9 +34,9 @@ class SweptIndexTest {
             "hashes", List.of("* SORTBY n RETURN 2 n t", "@t:{red} NOCONTENT", "@t:{t1*} NOCONTENT", "w7 WITHSCORES NOCONTENT",
                     "w1* NOCONTENT", "run WITHSCORES NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "ismissing(@t) NOCONTENT",
                     "\"@g:[3 3 600 km]\" NOCONTENT", "\"@s:[WITHIN $p]\" NOCONTENT PARAMS 2 p \"POLYGON((0 0,0 5,5 5,5 0,0 0))\" DIALECT 3",
-                    "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa", "\"*=>[KNN 200 @v $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"),
+                    "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaA", "\"*=>[KNN 200 @v $v AS d]\" RETURN 1 d PARAMS 2 v aaaA"),
             "documents", List.of("@t:{red} NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "\"@n:[20 29]\" NOCONTENT",
-                    "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"));
+                    "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaA"));
 
     static long[] seeds() {
         return Seeds.of(1, 10);
