@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
@@ -54,28 +55,36 @@ public final class TestCertificates {
                 .formatted(label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content));
     }
 
-    /** The keys and certificates of {@link #in}. Keytool takes seconds, so all tests of a JVM get the same ones. */
+    /** The keys and certificates of {@link #in}. Keytool takes seconds, so all JVMs of a checkout share them for an hour. */
     private static final class Usual {
 
-        static final KeyStore KEYS = create();
+        static final KeyStore KEYS = load(Path.of("../target/test-keys.p12"));
 
-        private static KeyStore create() {
+        private static KeyStore load(Path file) {
             try {
-                Path folder = Files.createTempDirectory("granary-keys");
-                keytool(folder, "-alias", "ca", "-dname", "CN=ca of a test", "-ext", "BasicConstraints:critical");
-                keytool(folder, "-alias", "node", "-dname", "CN=node", "-signer", "ca");
-                keytool(folder, "-alias", "client", "-dname", "CN=client", "-signer", "ca");
-                KeyStore keys = KeyStore.getInstance(folder.resolve("keys.p12").toFile(), password());
-                Files.delete(folder.resolve("keys.p12"));
-                Files.delete(folder);
-                return keys;
+                if (Math.abs(System.currentTimeMillis() - file.toFile().lastModified()) > TimeUnit.HOURS.toMillis(1)) {
+                    create(file);
+                }
+                return KeyStore.getInstance(file.toFile(), password());
             } catch (GeneralSecurityException | IOException e) {
                 throw new IllegalStateException(e);
             }
         }
 
+        private static void create(Path file) throws IOException {
+            Path folder = Files.createTempDirectory(Files.createDirectories(file.getParent()), "test-keys");
+            keytool(folder, "-alias", "ca", "-dname", "CN=ca of a test", "-ext", "BasicConstraints:critical");
+            keytool(folder, "-alias", "node", "-dname", "CN=node", "-signer", "ca");
+            keytool(folder, "-alias", "client", "-dname", "CN=client", "-signer", "ca");
+            Files.move(folder.resolve("keys.p12"), file, StandardCopyOption.ATOMIC_MOVE);
+            Files.delete(folder);
+        }
+
         private static void keytool(Path folder, String... arguments) {
             run(folder, Path.of(System.getProperty("java.home"), "bin", "keytool"), Stream.concat(Stream.of(
+                    // each use of a key would calculate 10,000 hashes of the password
+                    "-J-Dkeystore.pkcs12.keyPbeIterationCount=1", "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+                    "-J-Dkeystore.pkcs12.macIterationCount=1",
                     "-J-XX:TieredStopAtLevel=1", "-genkeypair", "-keyalg", "RSA", "-keysize", "2048", "-validity", "2",
                     "-keystore", "keys.p12", "-storepass", PASSWORD), Stream.of(arguments)).toList());
         }
