@@ -79,6 +79,7 @@ class RehearsingNodeTest {
     }
 
     @Test
+    @Tag("soak")
     void aCacheInAClusterRehearses() throws Exception {
         start(SHORT, List.of("--cluster-enabled", "yes", "--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"));
         client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");

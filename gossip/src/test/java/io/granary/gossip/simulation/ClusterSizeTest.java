@@ -23,7 +23,7 @@ final class ClusterSizeTest {
     private static final int REST_S = 5;
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void fiftyNodesAgreeWithinSecondsAndSomeHundredMessagesANodeAndSecond() {
         Simulation simulation = new Simulation(1);
         simulation.start(50, NODE_TIMEOUT_MS);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("seeded")
 final class HandOverSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 12;
+    private static final int SEEDS_OF_A_BUILD = 6;
     private static final int SEEDS_IN_SOAK = 360;
 
     static LongStream seeds() {

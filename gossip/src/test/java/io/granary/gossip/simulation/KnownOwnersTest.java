@@ -26,7 +26,7 @@ final class KnownOwnersTest extends OnQuorumCluster {
     }
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void oneOfManyPrimariesExcludesItsReplica() {
         start(MANY);
         excludeTheReplica();

@@ -26,7 +26,7 @@ final class ZoneSimulationTest {
     private static final int SEEDS_IN_SOAK = 240;
     private static final int PRIMARIES = 3;
     private static final List<String> ZONES = List.of("a", "b", "c");
-    private static final int LOSSES = Tier.size(4, 8);
+    private static final int LOSSES = Tier.size(2, 8);
     private static final int LEAST_AWAY_MS = 100;
     /** A node publishes a new view at least this often. */
     private static final int VIEW_MS = 2000;

@@ -64,7 +64,7 @@ class SimulatedStepsTest {
     }
 
     @Simulated
-    @Tag("system")
+    @Tag("soak")
     void aClusterServesItsClientsDuringPlannedChanges(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.PLANNED, Features::few);
     }

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
  * sample-values.txt}, and a large one for each type with many elements.
  */
 @Tag("system")
+@Tag("seeded")
 class ValuesTravelTest {
 
     private static final int LARGE = 2000;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the line that a failed play prints, in a shell. */
-@Tag("system")
+@Tag("soak")
 class PlayingAgainTest {
 
     private static final String FAILED_PLAY = "(seed .* FAILS, hash \\p{XDigit}+)";

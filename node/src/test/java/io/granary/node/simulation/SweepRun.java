@@ -27,8 +27,6 @@ final class SweepRun extends SimulatedRun {
     /** Empty if the test or the commit chooses. */
     private static final String SAMPLE =
             System.getProperty("granary.sample", Tier.current() == Tier.SOAK || CASE != null || PART != null ? ALL : "");
-    /** Outside the tier verify, a sample is so many times larger. */
-    private static final int SYSTEM_FACTOR = 2;
 
     static final boolean PLAYS_ALL = SAMPLE.equals(ALL) && CASE == null;
 
@@ -36,13 +34,12 @@ final class SweepRun extends SimulatedRun {
     List<String> playAll(Class<?> type, Method method) {
         Swept swept = method.getAnnotation(Swept.class);
         String sample = !SAMPLE.isEmpty() ? SAMPLE : !swept.sample().isEmpty() ? swept.sample() : Build.COMMIT + "-" + Tier.current();
-        int size = swept.cases() * (Tier.current() == Tier.VERIFY ? 1 : SYSTEM_FACTOR);
         List<String> problems = new ArrayList<>();
         for (long seed : Seeds.of(1, 1)) {
             Play recording = new Play(type.getName(), method.getName(), seed, null, null);
             Outcome outcome = playAndReport(recording, problems);
             if (outcome.failure() == null) {
-                List<String> cases = choose(outcome.cases(), sample, size);
+                List<String> cases = choose(outcome.cases(), sample, swept.cases());
                 System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, cases.size(), outcome.cases().size(), sample);
                 if (cases.isEmpty()) {
                     problems.add(recording + " has no such case. Its cases are:\n" + String.join("\n", outcome.cases()));

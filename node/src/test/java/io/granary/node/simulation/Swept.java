@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SweepRun.class)
 public @interface Swept {
 
-    /** The size of the sample in the tier verify. */
+    /** The size of a sample. */
     int cases() default 1;
 
     /** A text that chooses the same sample for each commit. Without it, the commit chooses. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.CommandLine;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,7 +23,11 @@ import java.util.stream.IntStream;
  */
 public final class SampleValues {
 
-    private static final int LARGE = 2000;
+    /** So many elements take more than the 8 KB of a packed value. */
+    private static final int LARGE = Tier.size(1000, 2000);
+    private static final int BITMAP_WORDS = 250;
+    /** More than the capacity of the first filter. */
+    private static final int BLOOM_ITEMS = 2000;
     private static final String BLESSED = " blessed";
     private static final String LIMITED = " limited";
 
@@ -63,7 +68,8 @@ public final class SampleValues {
                 "XREADGROUP GROUP readers alice COUNT 1 STREAMS %sstream:short >", "XGROUP CREATECONSUMER %sstream:short 17 12",
                 "XCLAIM %sstream:short readers bob 0 6-1 FORCE JUSTID TIME 1700000000000 RETRYCOUNT 300",
                 "XGROUP CREATE %sstream:empty idle $", "XGROUP CREATE %sstream:new idle 0 MKSTREAM",
-                "XGROUP CREATE %sstream:large readers 0", "XREADGROUP GROUP readers alice COUNT 1500 STREAMS %sstream:large >",
+                "XGROUP CREATE %sstream:large readers 0",
+                "XREADGROUP GROUP readers alice COUNT " + LARGE * 3 / 4 + " STREAMS %sstream:large >",
                 "XREADGROUP GROUP readers bob STREAMS %sstream:large >")) {
             Frame reply = connection.ask(CommandLine.split(request.formatted(prefix)));
             assertThat(reply.isError()).as("%s: %s", request, reply).isFalse();
@@ -75,7 +81,7 @@ public final class SampleValues {
         connection.ask("CONFIG", "SET", "bitmap-default-roaring", "yes");
         send(connection, prefix, requests("/sample-values-redis-8.txt"));
         // each request packs a whole container again, so a few requests set many bits
-        connection.askAll(IntStream.range(0, LARGE / 8).mapToObj(i -> CommandLine.split(
+        connection.askAll(IntStream.range(0, BITMAP_WORDS).mapToObj(i -> CommandLine.split(
                 "BITFIELD %sbitmap:large SET u63 %d %d".formatted(prefix, i * 800, i * 0x9E3779B97F4A7C15L >>> 1))).toList());
         connection.ask("PEXPIREAT", prefix + "bitmap:large", "32503680000000");
         connection.ask("CONFIG", "SET", "bitmap-default-roaring", "no");
@@ -89,7 +95,7 @@ public final class SampleValues {
                 "ZADDEX %ssortedset:expiring:large PXAT %d MEMBERS 1 %d.5 member:%d".formatted(prefix, 32503680000000L + i, -i, i)))
                 .toList());
         connection.ask("ZPERSIST", prefix + "sortedset:expiring:large", "MEMBERS", "1", "member:7");
-        connection.askAll(IntStream.range(0, LARGE).mapToObj(i -> CommandLine.split(
+        connection.askAll(IntStream.range(0, BLOOM_ITEMS).mapToObj(i -> CommandLine.split(
                 "BF.ADD %sbloom:large item:%d".formatted(prefix, i))).toList());
         connection.askAll(IntStream.range(0, LARGE).mapToObj(i -> CommandLine.split(
                 "ARINSERT %sarray:large element:%d".formatted(prefix, i))).toList());

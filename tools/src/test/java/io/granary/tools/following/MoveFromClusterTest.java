@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Applications move from one cluster to another while they write. Meanwhile, slots of the old cluster move, and one of its primaries fails.
  */
-@Tag("system")
+@Tag("soak")
 class MoveFromClusterTest {
 
     private static final int WAIT_MS_MAX = 1000;
@@ -45,7 +45,6 @@ class MoveFromClusterTest {
     }
 
     @EachOldServer
-    @Tag("soak")
     void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
         try (ClusterMove move = new ClusterMove(program, folder, 1)) {
             moveWhileBothSidesFail(move);
@@ -53,7 +52,6 @@ class MoveFromClusterTest {
     }
 
     @Test
-    @Tag("soak")
     void aMillionKeysMoveFromGranaryWhileBothSidesFail() throws IOException {
         try (ClusterMove move = new ClusterMove(folder, 1)) {
             moveWhileBothSidesFail(move);

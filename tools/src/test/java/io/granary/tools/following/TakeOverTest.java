@@ -251,6 +251,7 @@ class TakeOverTest {
 
     /** The runner needs the consent of another owner of slots. */
     @Test
+    @Tag("soak")
     void aRunnerTakesOverWithANodeOfTheLastRelease() throws IOException {
         TrialNode released = clusterNode(TestLauncher.ofLastRelease(Files.createDirectory(folder.resolve("last"))), "released");
         TrialNode runner = clusterNode(TestLauncher.writeTo(Files.createDirectory(folder.resolve("present"))), "runner");

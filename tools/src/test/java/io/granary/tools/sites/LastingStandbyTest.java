@@ -215,6 +215,7 @@ class LastingStandbyTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void aShardThatGivesAwayAllItsSlotsHoldsItsLinkOnlyAfterACut() {
         start(new Shape(3, 0), new Shape(1, 0));
         pair();

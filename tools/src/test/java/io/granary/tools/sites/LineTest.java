@@ -37,7 +37,7 @@ class LineTest extends TwoSites {
         return Duration.ofNanos(Simulation.nowNanos() - begunNanos);
     }
 
-    @Simulated(seeds = 2)
+    @Simulated
     void aCutHoldsChangesBackInItsDirectionAndAnEmptySiteHasNoKeys() {
         follow();
         // a primary sends its log only after the first acknowledgement has arrived

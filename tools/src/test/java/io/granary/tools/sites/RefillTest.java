@@ -122,6 +122,7 @@ class RefillTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void aRefillEndsIfNewKeysNeedTheRoomOfAValueThatHasShrunk() {
         pairWithLongQueue(new Shape(1, 0), "16kb");
         replaceQueueWithPages();

@@ -124,6 +124,7 @@ class RejoinTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void aValueOfEveryTypeComesBack() throws IOException {
         pair(new Shape(1, 0), "--cluster-databases", "2", "--repl-backlog-size", "100mb");
         line.cut();
@@ -167,6 +168,7 @@ class RejoinTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void theAppendOnlyFileKeepsTheSurplusThroughALossOfPower() throws IOException {
         pair(new Shape(2, 0), DURABLE);
         writeDuringACut();
@@ -226,6 +228,7 @@ class RejoinTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
     void aShardThatIsLostForGoodIsAGap() throws IOException {
         pair(new Shape(3, 0));
         writeDuringACut();
@@ -277,7 +280,7 @@ class RejoinTest extends TwoSites {
     }
 
     /** The command runs at the other site, so that the loss of power hits any step. */
-    @Simulated(seeds = 2)
+    @Simulated
     void aLossOfPowerInterruptsIt() throws IOException, InterruptedException {
         pair(new Shape(2, 0), DURABLE);
         writeDuringACut();

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * for the writes that had reached a replica.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("soak")
 class ClassicMoveStoriesTest extends ThreeShards {
 
     private static final int SECONDS = 60;
@@ -58,7 +59,6 @@ class ClassicMoveStoriesTest extends ThreeShards {
         dies(Victim.SOURCE, 50);
     }
 
-    @Tag("soak")
     @Order(2)
     @ParameterizedTest
     @CsvSource({"SOURCE, 10", "SOURCE, 90", "TARGET, 10", "TARGET, 50", "TARGET, 90", "CLI, 10", "CLI, 50", "CLI, 90"})
@@ -66,7 +66,6 @@ class ClassicMoveStoriesTest extends ThreeShards {
         dies(victim, percent);
     }
 
-    @Tag("soak")
     @Order(5)
     @ParameterizedTest
     @ValueSource(ints = {10, 50, 90})
@@ -101,7 +100,6 @@ class ClassicMoveStoriesTest extends ThreeShards {
         assertThat(TrialCluster.view(from).stream().filter(NodeEntry::myself).findFirst().orElseThrow().open()).isEmpty();
     }
 
-    @Tag("soak")
     @Order(4)
     @ParameterizedTest
     @ValueSource(ints = {0, 4, 9, 0, 4, 9, 0, 4, 9, 0, 4, 9, 0, 4, 9, 0, 4, 9, 0, 4, 9})

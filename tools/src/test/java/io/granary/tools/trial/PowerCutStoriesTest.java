@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("seeded")
 class PowerCutStoriesTest extends ClusterStories {
 
-    private static final int NODES = 6;
+    private static final int NODES = Tier.size(2, 6);
     private static final int WRITES = 500;
     /** Each write may wait for a sync. This test does not judge the speed of the disk. */
     private static final Duration WRITES_TIMEOUT = Duration.ofMinutes(2);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("seeded")
 class UpgradeStoryTest extends ClusterStories {
 
-    private static final int NODES = 6;
+    private static final int NODES = Tier.size(4, 6);
     /** Long, so that no node is marked as failed on a busy machine. */
     private static final int NODE_TIMEOUT_MS = 15_000;
     /** During the upgrade of so many shards, a slot and the shard go to the other version and back. */

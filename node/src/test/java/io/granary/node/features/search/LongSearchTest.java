@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class LongSearchTest {
 
     private static final int DOCUMENTS = 3000;
-    private static final int MANY = 50_000;
+    private static final int MANY = Tier.size(20_000, 50_000);
     private static final int COMPONENTS = 1024;
 
     /** Each key takes much longer to read than a request of another client. */

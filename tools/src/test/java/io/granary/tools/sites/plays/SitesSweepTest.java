@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
  * Whatever fails at whichever moment of a switch, a take-over or a rejoin: the pair recovers, and keeps its promises. The parties are the
  * runner and one other primary of each site. Messages on the line log nothing, so each delay of the line is a moment too.
  */
-@Tag("system")
+@Tag("soak")
 class SitesSweepTest extends PairPlay {
 
     private static final String SAMPLE = "sites";
@@ -89,7 +89,6 @@ class SitesSweepTest extends PairPlay {
 
     /** The old site of a full cache fails in the middle of a switch, and does not return in time. */
     @Swept(sample = SAMPLE)
-    @Tag("soak")
     void lossDuringSwitch() throws IOException, InterruptedException {
         begin(true);
         procedures.switchSites(command -> moments(command).awaitCase(List.of(BLACKOUT)).ifPresent(damage::strike));
@@ -104,7 +103,6 @@ class SitesSweepTest extends PairPlay {
 
     /** A node has left the standby before. It must confirm no epoch to the old site. */
     @Swept(sample = SAMPLE)
-    @Tag("soak")
     void takeOver() throws IOException, InterruptedException {
         begin(false);
         Leavers.remove(us, applicationsOf(us), us.servers().getLast(), false);
@@ -117,7 +115,6 @@ class SitesSweepTest extends PairPlay {
     }
 
     @Swept(sample = SAMPLE)
-    @Tag("soak")
     void rejoin() throws IOException, InterruptedException {
         begin(false);
         split();

@@ -118,6 +118,7 @@ class FollowClusterTest {
     }
 
     @Simulated
+    @Tag("soak")
     void aPrimaryLosesAllSlotsAndGetsSomeBack() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no",
                         "--cluster-databases", "2");
