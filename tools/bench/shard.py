@@ -17,14 +17,18 @@ EXPORTER = ["CONFIG GET *", "INFO ALL", "CLUSTER INFO", "LATENCY LATEST", "LATEN
 
 
 class Shard:
-    """Its nodes run on core 0, and the stack ends them. If single is true, it is one node without cluster mode, limit and patterns."""
+    """Its nodes run on core 0, and the stack ends them. If single is true, it is one node without cluster mode, limit and patterns.
 
-    def __init__(self, stack, program, port, tls_directives, single):
+    Each of the further ports gets a node of the same cluster without slots, which receives only published messages.
+    """
+
+    def __init__(self, stack, program, port, tls_directives, single, further_ports=()):
         common = [] if single else [*CLUSTER, *LIMIT]
         tls = ["--tls-port", str(port + TLS), *tls_directives] if tls_directives else []
         self.primary = Node(stack, program, port, *common, *tls, cores="0")
         self.replica = None if single else Node(stack, program, port + REPLICA, *common, cores="0")
         self.nodes = [self.primary] if single else [self.primary, self.replica]
+        self.nodes += [Node(stack, program, further, *common, cores="0") for further in further_ports]
         self.is_granary = "granary_version" in self.primary.info("server")
         if self.replica:
             self._form()
@@ -39,7 +43,8 @@ class Shard:
 
     def _form(self):
         self.primary.ask("CLUSTER ADDSLOTSRANGE 0", SLOTS - 1)
-        self.replica.ask("CLUSTER MEET 127.0.0.1", self.primary.port)
+        for node in self.nodes[1:]:
+            node.ask("CLUSTER MEET 127.0.0.1", self.primary.port)
         wait_until(lambda: all("cluster_state:ok" in node.ask("CLUSTER INFO") for node in self.nodes), "the cluster has formed")
         self.replica.follow(self.primary)
 

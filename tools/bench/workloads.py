@@ -22,6 +22,7 @@ class Row:
     crowd: int = 0          # further clients, which read all that arrives
     crowd_sends: str = ""   # the request of each of them
     crowd_repeats: bool = False
+    crowd_at_replica: bool = False
     greeting: str = ""      # what each client sends after its login
     directives: dict = dataclasses.field(default_factory=dict)
     of_granary: dict = dataclasses.field(default_factory=dict)      # directives that only Granary gets
@@ -110,8 +111,9 @@ def values_of(kilobytes):
     return [Row(f"{name} of {kilobytes} KB", step, write, keys=500, clients=50, pipeline=1) for name, step in steps.items()]
 
 
-def common(name, **options):
-    return Row(name, COMMON, f"{SET} EX 600 ; INCR app:count:KEY ; HSET app:user:KEY name x visits 1", keys=20_000, **options)
+def common(name, *further, **options):
+    fill = f"{SET} EX 600 ; INCR app:count:KEY ; HSET app:user:KEY name x visits 1"
+    return Row(name, [*COMMON, *further], fill, keys=20_000, **options)
 
 
 def crowds(name, step, request, **options):
@@ -122,6 +124,7 @@ TABLES = {
     "mixes": [
         common("twelve common commands"),
         common("twelve common commands, pipeline 2", pipeline=2),
+        common("twelve common commands and PUBLISH", "PUBLISH news STEP"),
         Row("23 other commands", OTHERS, SET, keys=20_000),
         Row("MULTI, INCR, EXPIRE, EXEC", "MULTI ; INCR app:count:KEY ; EXPIRE app:count:KEY 600 ; EXEC", keys=20_000, pipeline=4),
         Row("a full cache", CACHE, f"SET app:key:KEY {'v' * 700} EX 600", keys=150_000, directives={"maxmemory": "40mb"}),
@@ -183,6 +186,8 @@ TABLES = {
         Row("GET with TLS, no pipeline", GET, SET, keys=50_000, pipeline=1, tls=True),
         Row("GET with TLS, pipeline 16", GET, SET, keys=50_000, tls=True),
         Row("PUBLISH to 10, no pipeline", f"PUBLISH news {VALUE}", clients=1, pipeline=1, crowd=10, crowd_sends="SUBSCRIBE news"),
+        Row("PUBLISH to another node, no pipeline", f"PUBLISH news {VALUE}", clients=1, pipeline=1, crowd=1, crowd_sends="SUBSCRIBE news",
+            crowd_at_replica=True),
         Row("PUBLISH to 100, pipeline 16", f"PUBLISH news {VALUE}", clients=1, crowd=100, crowd_sends="SUBSCRIBE news"),
     ],
     "crowds": [
