@@ -14,6 +14,8 @@ public enum MessageType {
     MODULE("module"),
     PUBLISHSHARD("publishshard");
 
+    private static final MessageType[] BY_CODE = values();
+
     private final String word;
 
     MessageType(String word) {
@@ -32,6 +34,6 @@ public enum MessageType {
 
     /** The type of a number, or null when it means nothing here. */
     public static MessageType of(int code) {
-        return code >= 0 && code < values().length ? values()[code] : null;
+        return code >= 0 && code < BY_CODE.length ? BY_CODE[code] : null;
     }
 }

@@ -33,7 +33,7 @@ public final class ClientMessages {
                 (link.readsShortHeaders ? shortLinks : links).add(link.number);
             }
         }
-        return new MessageRoute(headers.next(), links, shortLinks);
+        return new MessageRoute(links.isEmpty() ? null : headers.next(), links, shortLinks);
     }
 
     /** The nodes that want keyspace events and can be sent some now. */

@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.BusHeader;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.MessageRoute;
 import io.granary.gossip.MessageType;
@@ -14,6 +15,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -51,8 +53,8 @@ final class BusMessages implements Relay {
     }
 
     @Override
-    public void executeLater(Runnable task) {
-        bus.thread().schedule(task, 0, TimeUnit.NANOSECONDS);
+    public void executeLater(Runnable task, long delayMicros) {
+        bus.thread().schedule(task, delayMicros, TimeUnit.MICROSECONDS);
     }
 
     @Override
@@ -72,28 +74,26 @@ final class BusMessages implements Relay {
 
     private void send(Gossip sender, MessageType type, List<Message> messages) {
         MessageRoute route = sender.route(type);
-        for (Message message : messages) {
-            int channel = message.channel().bytes().length;
-            if (!route.shortLinks().isEmpty()) {
-                send(route.shortLinks(), message, MessageFrame.shortHead(type, channel, message.length()));
-            }
-            if (!route.links().isEmpty()) {
-                send(route.links(), message, MessageFrame.head(type, route.header(), channel, message.length()));
-            }
+        if (!route.shortLinks().isEmpty()) {
+            send(route.shortLinks(), messages, each -> MessageFrame.shortHead(type, each.channel().bytes().length, each.length()));
         }
-        route.shortLinks().forEach(bus::sendMessages);
-        route.links().forEach(bus::sendMessages);
+        BusHeader header = route.header();
+        if (header != null) {
+            send(route.links(), messages, each -> MessageFrame.head(type, header, each.channel().bytes().length, each.length()));
+        }
         sender.countSent(type, messages.size() * (route.links().size() + route.shortLinks().size()));
     }
 
-    private void send(List<Long> links, Message message, byte[] head) {
-        ByteBuf frame = message.behind(head, ByteBufAllocator.DEFAULT);
-        for (long link : links) {
-            if (!bus.addMessage(link, frame)) {
-                dropped();
+    private void send(List<Long> links, List<Message> messages, Function<Message, byte[]> heads) {
+        for (ByteBuf frames : Message.frames(messages, heads, ByteBufAllocator.DEFAULT)) {
+            for (long link : links) {
+                if (!bus.addMessage(link, frames)) {
+                    dropped();
+                }
             }
+            frames.release();
         }
-        frame.release();
+        links.forEach(bus::sendMessages);
     }
 
     @Override

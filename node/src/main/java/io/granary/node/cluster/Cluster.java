@@ -129,7 +129,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
                 new SourceAddress(configuration), network, tls, protection, guard,
                 lostSlots::drop, unfinished, broken, pubsub, log, threads);
-        events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"), pubsub);
+        events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"));
         settings.onChange(() -> driver.reconfigure(settings).join());
         sendLimit.onChange(() -> driver.sendLimit(sendLimit.value()));
     }

@@ -75,6 +75,7 @@ public final class GossipDriver {
     private final ClusterBus bus;
     private final PublishedView shown;
     private final LinkEvents links;
+    private final PubSub pubsub;
     private final CompletableFuture<Void> firstSave = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Output.Answer>> questions = new HashMap<>();
     private @Nullable Gossip machine;
@@ -136,6 +137,7 @@ public final class GossipDriver {
         this.bus = new ClusterBus(links, source, network, tls, protection, guard, complaints, log, threads);
         // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
         this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::tell, clock);
+        this.pubsub = pubsub;
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));
     }
 
@@ -196,7 +198,7 @@ public final class GossipDriver {
     }
 
     /** Forwards keyspace events to the nodes whose clients want them, while {@code enabled} is set. Call this before {@link #start}. */
-    EventForwarding forwardEvents(BooleanSetting enabled, PubSub pubsub) {
+    EventForwarding forwardEvents(BooleanSetting enabled) {
         events = new EventForwarder(enabled, bus, pubsub, complaints, () -> machine);
         pubsub.onEventInterest(() -> tell(() -> tickWithin(TICK_MS)));
         return events;
@@ -318,6 +320,7 @@ public final class GossipDriver {
         if (bus.isStopped()) {
             return;
         }
+        pubsub.flushRelay();
         // first the machine, so that it wants nothing saved any more; then the disk, whose answers the thread still takes
         CompletableFuture.runAsync(this::forgetMachine, bus.thread()).join();
         store.close();

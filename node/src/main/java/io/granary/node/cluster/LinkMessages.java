@@ -9,8 +9,8 @@ import java.util.Deque;
 
 /**
  * Published messages that wait for one link of the bus. They are written only as fast as the peer reads them. Heartbeats are
- * written at once, so a heartbeat waits for one message at most, or for one piece if the peer reads messages in pieces. Used only
- * on the bus thread.
+ * written at once, so a heartbeat waits for one message at most, or for one piece if the peer reads messages in pieces. Short
+ * messages that share a buffer count as one here. Used only on the bus thread.
  */
 final class LinkMessages {
 

@@ -6,7 +6,11 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +24,9 @@ public final class Message {
 
     /** The approximate memory of a message on the heap, in bytes, without its text and its channel. */
     private static final int OVERHEAD_BYTES = 96;
+
+    /** A buffer ends with the frame that reaches this length, in bytes, because heartbeats can be sent only between two buffers. */
+    static final int FRAMES_BYTES = 16 * 1024;
 
     private static final byte[] NO_BYTES = {};
 
@@ -101,15 +108,32 @@ public final class Message {
     }
 
     /**
-     * Returns a frame of another protocol: a head, the channel and the text. A long text is shared, not copied. The caller
-     * releases the frame.
+     * Encodes messages as frames of another protocol: each is a head, the channel and the text. Short frames share a buffer, and a
+     * long text is not copied. The caller releases the buffers.
      */
-    public ByteBuf behind(byte[] head, ByteBufAllocator allocator) {
-        int copiedBytes = head.length + channel.bytes().length + copied.length;
-        ByteBuf frame = allocator.directBuffer(copiedBytes, copiedBytes).writeBytes(head).writeBytes(channel.bytes());
-        return shared == null
-                ? frame.writeBytes(copied)
-                : new CompositeByteBuf(allocator, true, 2).addComponents(true, frame, shared.retainedSlice(0, length()));
+    public static List<ByteBuf> frames(List<Message> messages, Function<Message, byte[]> heads, ByteBufAllocator allocator) {
+        List<ByteBuf> buffers = new ArrayList<>();
+        List<byte[]> parts = new ArrayList<>(3 * messages.size());
+        int bytes = 0;
+        for (int i = 0; i < messages.size(); i++) {
+            Message message = messages.get(i);
+            byte[] head = heads.apply(message);
+            Collections.addAll(parts, head, message.channel.bytes(), message.copied);
+            bytes += head.length + message.channel.bytes().length + message.copied.length;
+            if (message.isShared() || bytes >= FRAMES_BYTES || i == messages.size() - 1) {
+                ByteBuf buffer = allocator.directBuffer(bytes, bytes);
+                parts.forEach(buffer::writeBytes);
+                buffers.add(message.withSharedText(buffer));
+                parts.clear();
+                bytes = 0;
+            }
+        }
+        return buffers;
+    }
+
+    private ByteBuf withSharedText(ByteBuf before) {
+        return shared == null ? before
+                : new CompositeByteBuf(before.alloc(), true, 2).addComponents(true, before, shared.retainedSlice(0, length()));
     }
 
     /** Memory that the message takes, in bytes. */

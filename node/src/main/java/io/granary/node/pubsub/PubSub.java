@@ -51,6 +51,14 @@ public final class PubSub {
         relay = new RelayQueue(ofCluster, lock, backlog);
     }
 
+    /** Hands the messages that wait for other nodes to the sending thread now. */
+    public void flushRelay() {
+        RelayQueue others = relay;
+        if (others != null) {
+            others.wake();
+        }
+    }
+
     private Map<ChannelName, Topic> topics(TopicKind kind) {
         return switch (kind) {
             case CHANNEL -> channels;

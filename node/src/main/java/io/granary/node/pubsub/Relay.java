@@ -11,8 +11,8 @@ public interface Relay {
     /** Runs a task soon on the sending thread. From any thread. */
     void execute(Runnable task);
 
-    /** Like {@link #execute}, but after the messages that other nodes have sent meanwhile. */
-    void executeLater(Runnable task);
+    /** Like {@link #execute}, but after a delay, and after the messages that other nodes have sent meanwhile. */
+    void executeLater(Runnable task, long delayMicros);
 
     /** Sends messages in their order. Called on the sending thread. */
     void send(List<Message> messages);

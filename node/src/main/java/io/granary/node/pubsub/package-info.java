@@ -11,7 +11,8 @@
  * replication log.
  *
  * <p>In a cluster they go to the other nodes in Redis's own bus messages, with Valkey's short header if the peer reads it
- * ({@code BusMessages}). Heartbeats overtake messages that wait for a link ({@code LinkMessages}). Shard channels belong to
+ * ({@code BusMessages}). Frequent messages are sent together, every 2 ms ({@code RelayQueue}).
+ * Heartbeats overtake messages that wait for a link ({@code LinkMessages}). Shard channels belong to
  * slots: a command for one is routed like a command for a key. When a slot changes its owner, the node tells the subscribers of
  * its channels and ends their subscriptions.
  *
