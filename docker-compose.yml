@@ -51,6 +51,9 @@ x-node: &node
     # The containers have different addresses, but fail together.
     - --machine-name
     - docker-host
+    # They also share the cores.
+    - --io-threads
+    - "1"
     - --maxmemory
     - auto
     - --cluster-write-quorum

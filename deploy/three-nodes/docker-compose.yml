@@ -36,6 +36,9 @@ x-node: &node
     # The containers have different addresses, but fail together.
     - --machine-name
     - docker-host
+    # The nodes share the cores of this machine.
+    - --io-threads
+    - "1"
     - --maxmemory
     - auto
     - --standalone-port

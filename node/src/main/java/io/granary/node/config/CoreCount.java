@@ -3,7 +3,7 @@ package io.granary.node.config;
 import io.granary.node.system.Machine;
 import java.util.List;
 
-/** The syntax of {@code io-threads}: a number, or {@code auto} for one for each core, as far as the memory allows. */
+/** The syntax of {@code io-threads}: a number, or {@code auto} for one for each core but one, as far as the memory allows. */
 final class CoreCount implements NumberSyntax {
     private static final int MOST = 128;
 
@@ -30,7 +30,8 @@ final class CoreCount implements NumberSyntax {
     static int auto(int cores, long memoryBytes, long heapBytes) {
         // the JVM reports a little less than the heap that it was given
         long fitting = Math.min(memoryBytes / MEMORY_BYTES_OF_LOOP, Math.ceilDiv(heapBytes, HEAP_BYTES_OF_LOOP));
-        return Math.clamp(fitting, 1, Math.min(cores, AUTO_MOST));
+        // The kernel, the bus, the compilers and other processes need a core, too. An event loop that waits for one delays all its clients.
+        return Math.clamp(Math.min(fitting, cores - 1), 1, AUTO_MOST);
     }
 
     @Override

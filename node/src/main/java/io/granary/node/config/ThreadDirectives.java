@@ -11,8 +11,8 @@ final class ThreadDirectives {
     static final List<Directive> TABLE = List.of(
             of("io-threads", new CoreCount(), "auto",
                     "The number of event loops. Each event loop reads, runs and answers the requests of its clients. `auto` is one "
-                            + "for each processor, but at most 16, one for each 64 MB of memory, and one for each 16 MB of Java heap. "
-                            + "The default without cluster mode is 1, as in Redis: with more event loops, the "
+                            + "for each processor after the first, but at most 16, one for each 64 MB of memory, and one for each "
+                            + "16 MB of Java heap. The default without cluster mode is 1, as in Redis: with more event loops, the "
                             + "commands of two connections may run in another order than they were sent.").fixed().effective(),
             choice("io-transport", "auto",
                     "The interface of the kernel for sockets (Granary).", "auto", "epoll", "io_uring", "nio")

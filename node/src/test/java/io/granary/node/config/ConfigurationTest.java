@@ -135,7 +135,6 @@ class ConfigurationTest {
 
     @Test
     void theMemoryLimitsTheEventLoopsOfALargeHost() {
-        assertThat(CoreCount.auto(2, 8L << 30, 2L << 30)).isEqualTo(2);
         assertThat(CoreCount.auto(64, 8L << 30, 2L << 30)).isEqualTo(16);
         assertThat(CoreCount.auto(64, 8L << 30, 62 << 20)).isEqualTo(4);
         assertThat(CoreCount.auto(64, 256 << 20, 2L << 30)).isEqualTo(4);
@@ -143,7 +142,12 @@ class ConfigurationTest {
     }
 
     @Test
-    void ioThreadsAreAsManyAsCores() {
+    void theEventLoopsLeaveOneCoreFree() {
+        assertThat(List.of(1, 2, 3, 8)).map(cores -> CoreCount.auto(cores, 8L << 30, 2L << 30)).containsExactly(1, 1, 2, 7);
+    }
+
+    @Test
+    void ioThreadsFollowTheMachine() {
         int cores = CoreCount.auto(Runtime.getRuntime().availableProcessors(), Machine.memoryBytes(), Runtime.getRuntime().maxMemory());
         assertThat(configuration.number("io-threads").value()).isEqualTo(cores);
         assertThat(Configuration.of("--io-threads", "3").number("io-threads").raw()).isEqualTo("3");

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -92,6 +93,10 @@ public final class TestNode implements LiveServer {
         List<String> arguments = new ArrayList<>(List.of(
                 "--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString(),
                 "--loglevel", "verbose", "--enable-debug-command", "yes"));
+        if (Collections.indexOfSubList(List.of(directives), List.of("--cluster-enabled", "yes")) >= 0) {
+            // several event loops, also on a small machine
+            arguments.addAll(List.of("--io-threads", "2"));
+        }
         arguments.addAll(List.of(directives));
         Configuration configuration = Configuration.of(arguments.toArray(String[]::new));
         ByteArrayOutputStream log = new ByteArrayOutputStream();

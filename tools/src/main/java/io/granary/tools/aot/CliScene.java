@@ -18,7 +18,7 @@ public final class CliScene {
         String node = Address.local(Integer.parseInt(port)).toString();
         // the verb is not the first word, so the CLI reads all verbs, and the cache has their classes
         call("--nodes", "1", "up", "--port", port, "--data", arguments[1],
-                "--directive", "maxmemory 100mb", "--directive", "maxmemory-policy allkeys-lru");
+                "--directive", "maxmemory 100mb", "--directive", "maxmemory-policy allkeys-lru", "--directive", "io-threads 2");
         for (String verb : List.of("status", "check", "info")) {
             call(verb, node);
             call(verb, node, "--json");

@@ -186,6 +186,8 @@ public final class LocalNode {
                 cluster-enabled yes
                 cluster-config-file nodes.conf
                 cluster-node-timeout 5000
+                # The nodes and their clients share the cores of this machine.
+                io-threads 1
                 # A change of these on one node applies to all.
                 cluster-shared users functions settings
                 # The one replica of a primary need not wait for others to share its first copy.
