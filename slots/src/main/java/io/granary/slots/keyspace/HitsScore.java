@@ -6,7 +6,7 @@ package io.granary.slots.keyspace;
  * turns over. Only one thread may use an instance.
  *
  * <p>By this rule alone, a huge value among small ones would be evicted even if clients read it all the time. So a size counts only
- * up to eight times the usual one. With all uses, each key may then be idle for as long as a usual key without any.
+ * up to about eight times the usual one. With all uses, each key may then be idle for as long as a usual key without any.
  */
 final class HitsScore {
 
@@ -15,13 +15,21 @@ final class HitsScore {
 
     private static final int SIZE_RATIO_MAX = WEIGHT_BY_USES[0] / WEIGHT_BY_USES[HitsClock.USES_MAX];
     private static final double AVERAGED_KEYS = 256;
+    private static final double LIMIT_TOLERANCE = 0.2;
 
     /** The moving average of the sampled sizes. Each is limited as above, so that a huge value does not raise its own limit. */
     private double usualBytes = 64;
 
+    /** Follows the average in steps, because {@link Eviction} skips each candidate whose score has fallen since its sample. */
+    private int bytesMax = (int) (SIZE_RATIO_MAX * usualBytes);
+
     /** Notes the size of a random key. */
     void sampled(int bytes) {
         usualBytes += (limited(bytes) - usualBytes) / AVERAGED_KEYS;
+        double exact = SIZE_RATIO_MAX * usualBytes;
+        if (Math.abs(exact - bytesMax) > LIMIT_TOLERANCE * bytesMax) {
+            bytesMax = (int) exact;
+        }
     }
 
     long of(int clock, int bytes, long nowMs) {
@@ -32,6 +40,6 @@ final class HitsScore {
     }
 
     private int limited(int bytes) {
-        return Math.min(bytes, (int) (SIZE_RATIO_MAX * usualBytes));
+        return Math.min(bytes, bytesMax);
     }
 }

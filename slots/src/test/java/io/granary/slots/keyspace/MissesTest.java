@@ -71,6 +71,16 @@ class MissesTest {
     }
 
     @Test
+    void theScoreOfAnUntouchedLargeValueDoesNotFallWithEachSample() {
+        HitsScore score = new HitsScore();
+        score.sampled(LIMIT_BYTES);
+        long offered = score.of(0, LIMIT_BYTES, 0);
+        IntStream.range(0, KeySample.KEYS).forEach(_ -> score.sampled(60));
+
+        assertThat(score.of(0, LIMIT_BYTES, 0)).isEqualTo(offered);
+    }
+
+    @Test
     void theSizeOfACollectionIncludesItsTree() {
         try (Cache cache = new Cache(ALLKEYS_HITS, 200)) {
             cache.readAll("small:", 250, 1);
