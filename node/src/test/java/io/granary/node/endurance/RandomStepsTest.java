@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 class RandomStepsTest {
 
     @Test
-    @Tag("soak")
     void aClusterKeepsItsPromises() {
         Plays.ofClusters(Features.SEEDS_FOR_ALL, Course.WITH_FILES, Features::some);
     }

@@ -86,7 +86,7 @@ class HandOverAdviceTest extends WithOperator {
     }
 
     /** Seeds in a row take turns with the moments and the machines. */
-    @Simulated(seeds = 10)
+    @Simulated(seeds = 14)
     void machinesAreLostForGood() throws IOException {
         long turn = Simulation.seed() - 1;
         Loss loss = Loss.values()[Math.floorMod(turn / 2, Loss.values().length)];
@@ -102,7 +102,7 @@ class HandOverAdviceTest extends WithOperator {
     }
 
     /** The source has no slots left, and it or its replica has the last copy of their keys. */
-    @Simulated
+    @Simulated(seeds = 4)
     void machinesAreLostWhileTheSourceIsDrained() throws IOException {
         moved = SlotSet.parse("0-5460");
         machinesAreLostForGood();
