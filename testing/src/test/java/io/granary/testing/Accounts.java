@@ -28,8 +28,8 @@ final class Accounts implements AutoCloseable {
     static final List<String> TEMPORARY = List.of("UNCONFIRMED", "TRYAGAIN", "CLUSTERDOWN", "NOREPLICAS", "LOADING");
 
     void deposit(String account, String paymentId, long cents) throws InterruptedException {
-        String tag = "{" + account + "}";
-        List<String> keys = List.of(tag + ":payment:" + paymentId, tag + ":balance");
+        String prefix = "shop:{" + account + "}";
+        List<String> keys = List.of(prefix + ":payment:" + paymentId, prefix + ":balance");
         for (int attempt = 1; ; attempt++) {
             try {
                 redis.eval(DEPOSIT_ONCE, keys, List.of(Long.toString(cents)));
@@ -44,7 +44,7 @@ final class Accounts implements AutoCloseable {
     }
 
     String balance(String account) {
-        return redis.get("{" + account + "}:balance");
+        return redis.get("shop:{" + account + "}:balance");
     }
 
     @Override
