@@ -320,7 +320,6 @@ public final class GossipDriver {
         if (bus.isStopped()) {
             return;
         }
-        pubsub.flushRelay();
         // first the machine, so that it wants nothing saved any more; then the disk, whose answers the thread still takes
         CompletableFuture.runAsync(this::forgetMachine, bus.thread()).join();
         store.close();
@@ -328,6 +327,7 @@ public final class GossipDriver {
     }
 
     private void forgetMachine() {
+        pubsub.flushRelay();
         cancel(ticking);
         cancel(awaiting);
         machine = null;

@@ -51,11 +51,11 @@ public final class PubSub {
         relay = new RelayQueue(ofCluster, lock, backlog);
     }
 
-    /** Hands the messages that wait for other nodes to the sending thread now. */
+    /** Sends all messages that wait for other nodes. On the sending thread. */
     public void flushRelay() {
         RelayQueue others = relay;
         if (others != null) {
-            others.wake();
+            others.flush();
         }
     }
 

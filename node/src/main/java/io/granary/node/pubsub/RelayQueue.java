@@ -113,6 +113,19 @@ final class RelayQueue implements Runnable {
         }
     }
 
+    /** Sends all waiting messages without a break. On the sending thread. */
+    void flush() {
+        finishRound();
+        take();
+        finishRound();
+    }
+
+    private void finishRound() {
+        while (sent < sending.size()) {
+            run();
+        }
+    }
+
     private void take() {
         lock.lock();
         sending = filling;

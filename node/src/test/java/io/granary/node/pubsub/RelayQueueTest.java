@@ -106,6 +106,14 @@ class RelayQueueTest implements Relay {
     }
 
     @Test
+    void aFlushSendsTheRestOfARoundAndAllOfThePeriod() {
+        turn(300);
+        turn(400);
+        queue.flush();
+        assertThat(sent).containsExactly(256, 44, 256, 144);
+    }
+
+    @Test
     void aFullBacklogDropsMessagesUntilItIsSent() {
         for (int i = 0; i < 5; i++) {
             publish(1 << 20);
