@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code cluster-write-quorum zones}, only replicas in another availability zone than the primary count, so only they may
  * be elected. If there is none, no write is acknowledged. So the loss of one zone loses no acknowledged write.
  *
- * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. If the other replicas are enough for a write, the set
- * changes as usual. A new epoch would do harm then: no replica could replace this primary before it has read a set of that epoch.
+ * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. If the voters are named and the other replicas are
+ * enough for a write, the set changes as usual. After a new epoch, no replica could take over before it has read a set of that epoch.
  * Otherwise this primary asks for a config epoch in which it has not named the replica ({@link #silentEpoch}), and tells a set without the
  * replica in that epoch. The earlier sets end when the voters have stored the epoch ({@link #epochConfirmed}; see {@code
  * failover.Exclusion}). The replica counts again once it is in sync.
@@ -152,7 +152,9 @@ public final class WriteQuorum {
         leave(view, followers);
         join(view, followers);
         Set<NodeId> silent = excludable(view);
-        boolean othersSuffice = sets.areMetBy(node -> sessions.containsKey(node) && !silent.contains(node));
+        // Only an epoch reliably stops a replica of release 0.4, which cannot be a member while the voters are named.
+        boolean othersSuffice = !silent.isEmpty() && view.voters().list().isNamed()
+                && sets.areMetBy(node -> sessions.containsKey(node) && !silent.contains(node));
         silentEpoch = othersSuffice ? ReplicationStatus.NO_EPOCH : sets.lastEpochOf(silent);
         boolean excludes = !silent.isEmpty() && silentEpoch < view.myself().configEpoch();
         if (excludes) {

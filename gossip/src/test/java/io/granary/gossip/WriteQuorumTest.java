@@ -81,6 +81,12 @@ final class WriteQuorumTest {
         return replica;
     }
 
+    private void nameVoters() {
+        primary.give(new Input.Asked(1, new OperatorRequest.SetVoters(List.of(primary.gossip.myself().hex()), false)));
+        primary.pass(1000);
+        assertTrue(primary.view.voters().list().isNamed());
+    }
+
     private void beginAlone() {
         quorum.begin(primary.view, null, null);
         quorum.look(primary.view);
@@ -169,11 +175,10 @@ final class WriteQuorumTest {
         replicas.fewestCounted = 1;
         Peer first = counted('a');
         Peer second = counted('b');
-        acknowledge(first, replicas.offset);
 
         replicas.silent.add(first.id);
         quorum.look(primary.view);
-        assertEquals(Set.of(second.id), replicas.told);
+        assertEquals(primary.view.myself().configEpoch(), quorum.silentEpoch());
 
         replicas.silent.add(second.id);
         quorum.look(primary.view);
@@ -182,6 +187,7 @@ final class WriteQuorumTest {
 
     @Test
     void oneOfTwoReplicasCountsUntilTheOtherHasReadASetWithoutIt() {
+        nameVoters();
         beginAlone();
         Peer first = counted('a');
         Peer second = counted('b');
@@ -199,6 +205,7 @@ final class WriteQuorumTest {
     /** The other replica may have read the new set, and would then take over without asking the first one. */
     @Test
     void aNewSetCountsBeforeAnyReplicaHasConfirmedIt() {
+        nameVoters();
         beginAlone();
         Peer first = counted('a');
         counted('b');

@@ -5,6 +5,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * since the replica started. Any other replica may have lost writes that it had acknowledged.
  *
  * <p>If the primary is back without its data, any replica may take over when all other nodes of the shard have answered with no more data.
- * A node that does not answer may have the only copy, in its memory or on its disk. Only an operator gives it up.
+ * A node that does not answer may have the only copy, in its memory or on its disk. Only an operator gives it up. The primary has to
+ * answer, too: it may have served since its last message.
  */
 final class Completeness {
 
@@ -90,7 +92,7 @@ final class Completeness {
         CountedReplicas counted = counted(primary);
         boolean all = hasLostData(primary) && (isPromised(primary) || state.data.replication().counted() != null);
         return state.nodes().stream().filter(node -> node != state.myself)
-                .filter(node -> all ? !node.ownsSlots() && node.shard().equals(primary.shard()) && !isForeign(node)
+                .filter(node -> all ? node == primary || !node.ownsSlots() && node.shard().equals(primary.shard()) && !isForeign(node)
                         : counted != null && counted.nodes().contains(node.id)).toList();
     }
 
@@ -140,9 +142,10 @@ final class Completeness {
         return counted.nodes().contains(state.myself.id) && 1 + behind >= counted.neededToLead();
     }
 
-    /** A node that has not told its offset, and may have writes that this replica lacks; null if there is none. */
+    /** A node that has not told its offset, and may have writes that this replica lacks, if possible a replica; null if there is none. */
     @Nullable Node silent(Node primary) {
-        return compared(primary).stream().filter(node -> !answered.contains(node)).findAny().orElse(null);
+        return compared(primary).stream().filter(node -> !answered.contains(node))
+                .min(Comparator.comparing(Node::isPrimary)).orElse(null);
     }
 
     private void ask(Node node) {
@@ -161,7 +164,8 @@ final class Completeness {
                 && counted.nodes().contains(node.id);
     }
 
+    /** Release 0.4 still says that it counts when it has dropped its data for a full sync. */
     private boolean isNotAhead(Node node) {
-        return node.newest != null && node.newest.counted() && hasNoMore(node);
+        return node.newest != null && node.newest.counted() && node.offset > 0 && hasNoMore(node);
     }
 }

@@ -274,7 +274,8 @@ public final class Election {
             // An election that has expired is lost, even with all votes. The votes may have waited while this process was
             // stalled, and the other nodes no longer count on this replica.
             Node silent = own.hasMajority() ? completeness.silent(own.primary) : null;
-            complain(own.primary, silent == null ? "Failover attempt expired." : "Failover attempt expired. Replica " + silent
+            complain(own.primary, silent == null ? "Failover attempt expired." : "Failover attempt expired. "
+                    + (silent.isPrimary() ? "Master " : "Replica ") + silent
                     + " may have writes that I lack (cluster-write-quorum). If it is lost for good, send me CLUSTER FAILOVER FORCE.");
             timesOvertaken = own.isOvertaken() ? timesOvertaken + 1 : 0;
             notBeforeMs = state.nowMs + pauseMs(own.isOvertaken() && !own.isOrdered());

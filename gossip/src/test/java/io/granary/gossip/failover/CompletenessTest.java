@@ -168,7 +168,23 @@ final class CompletenessTest {
         isElected();
         assertFalse(leads(), "the sibling may have counted since");
         answers(50, asked(), false);
+        assertFalse(leads(), "the primary may have served since");
+        primaryIsStillBehind();
         assertTrue(leads());
+    }
+
+    private void primaryIsStillBehind() {
+        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, asked(), 0, false, true, false, false);
+        primary.pong();
+    }
+
+    /** Release 0.4 still says that it counts when it has dropped its data for a full sync. */
+    @Test
+    void theWordOfAReplicaWithoutDataDoesNotCount() {
+        replicated(EPOCH, me(), sibling.id);
+        isElected();
+        answers(0, asked(), true);
+        assertFalse(leads());
     }
 
     @Test
@@ -177,6 +193,7 @@ final class CompletenessTest {
         primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
         primary.ping();
         isElected();
+        primaryIsStillBehind();
         answers(101, asked(), true);
         assertFalse(leads());
     }
@@ -187,6 +204,7 @@ final class CompletenessTest {
         primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
         primary.ping();
         isElected();
+        primaryIsStillBehind();
         assertFalse(leads());
     }
 

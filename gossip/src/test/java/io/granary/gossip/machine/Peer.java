@@ -135,6 +135,7 @@ public final class Peer {
         this.id = id;
         this.ip = "10.0.0.9";
         this.busPort = port + 10000;
+        this.messageFlags = subject.view.voters().list().isNamed() ? BusHeader.COUNTS_NAMED_VOTERS : 0;
         subject.outputs.clear();
         subject.give(new Input.Asked(99, new OperatorRequest.Meet(ip, port, busPort)));
         for (Output output : List.copyOf(subject.outputs)) {

@@ -45,7 +45,8 @@ final class OnePrimaryForEachShardTest extends OnQuorumCluster {
         successor.resume();
         force(successor);
         simulation.network().heal();
-        await(() -> leads(sibling));
+        simulation.run(6 * NODE_TIMEOUT_MS);
+        force(sibling);
 
         await(() -> !successor.holdsLease());
         await(() -> successor.holdsLease() && sibling.holdsLease());

@@ -65,8 +65,8 @@ final class ClusterDirectives {
                             + "without it can be elected. With `zones`, one of them is also in another availability zone. Use the same "
                             + "value on all nodes.", "no", "majority", "zones").effective(),
             flag("cluster-replica-exclusion", false,
-                    "With `cluster-write-quorum`, a primary goes on without a replica that it cannot reach, once a majority of the "
-                            + "voters agrees. The shard may then have only one copy of new writes (Granary).").effective(),
+                    "With `cluster-write-quorum`, a primary goes on without a replica that it cannot reach, once that replica "
+                            + "cannot take over. The shard may then have only one copy of new writes (Granary).").effective(),
             flag("cluster-linearizable-reads", false,
                     "A read at this node, while it is a primary, shows every acknowledged write, and nothing that a failover can take "
                             + "back. It needs `cluster-write-quorum`. Set it on every node (Granary).").effective().ofNode(),
