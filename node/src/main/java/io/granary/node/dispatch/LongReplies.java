@@ -49,7 +49,7 @@ final class LongReplies {
             throw new ReplyTooLongException("ERR the client is closed");
         }
         if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && budget.refusesGrowth(bytes, MEASURED_BYTES)) {
-            throw new ReplyTooLongException(budget.isLimited() ? NO_MEMORY + " (memory-limit)" : NO_MEMORY);
+            throw new ReplyTooLongException(budget.hasRefusedLately() ? NO_MEMORY + " (memory-limit)" : NO_MEMORY);
         }
     }
 }

@@ -52,6 +52,7 @@ public final class MemoryBudget {
 
     private final Configuration configuration;
     private final LongSetting configured;
+    private final LongSetting backlog;
     private final @Nullable MemoryMeter meter;
     private final @Nullable UncountedMemory uncounted;
     private final Clock clock;
@@ -77,6 +78,7 @@ public final class MemoryBudget {
         limitReadNanos = clock.nanos();
         refusedNanos = limitReadNanos - REFUSAL_LASTS_NANOS;
         systemLimitBytes = meter == null ? NO_LIMIT : meter.limitBytes();
+        backlog = configuration.number("repl-backlog-size");
         configured = configuration.number("memory-limit");
         configured.onChange(this::applyLimit);
         applyLimit();
@@ -309,7 +311,8 @@ public final class MemoryBudget {
 
     /** As {@link #dataBytesMax}, for data that leave no room for large requests, and only just keep the node from being full. */
     public long tightDataBytesMax() {
-        return dataBytesLeaving(stepBytes() + keptBytes() + bytes(MemoryPart.LOG));
+        // the rest of the log gives way
+        return dataBytesLeaving(stepBytes() + keptBytes() + Math.min(bytes(MemoryPart.LOG), backlog.value()));
     }
 
     private long dataBytesLeaving(long freeBytes) {

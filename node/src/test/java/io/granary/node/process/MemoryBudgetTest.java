@@ -159,6 +159,13 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void ofTheLogOnlyTheBacklogTakesTheRoomOfTightData() throws BadValueException {
+        configuration.set(List.of("repl-backlog-size", "2mb"), true);
+        take(MemoryPart.LOG, 20);
+        assertThat(budget.tightDataBytesMax()).isEqualTo((1024 - 24 - 2 - 140) * MB / 32 * 31);
+    }
+
+    @Test
     void freedBuffersCauseNoRefusalAndARefusalShowsForAMinute() {
         container.freedMb = 70;
         container.nowMs += 100;
