@@ -2,6 +2,7 @@ package io.granary.node.system;
 
 import io.netty.handler.codec.CodecException;
 import java.io.IOException;
+import java.nio.channels.NotYetConnectedException;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -23,11 +24,14 @@ public final class Uncaught {
     /**
      * Reports the failure of a connection if it is an unchecked exception of Java itself. The network and bad input cause other types: an
      * {@link IOException}, or the exception of a codec.
+     *
+     * <p>{@link NotYetConnectedException} is no bug either. If a handler closes one socket and opens another, the new one may get the same
+     * number, and Netty then gives it the waiting event of the old one. That attempt to connect fails as any other.
      */
     public static void reportIfBug(Throwable failure) {
         Throwable inner = failure.getCause();
         Throwable cause = failure instanceof CodecException && inner != null ? inner : failure;
-        boolean unchecked = cause instanceof RuntimeException || cause instanceof Error;
+        boolean unchecked = cause instanceof RuntimeException && !(cause instanceof NotYetConnectedException) || cause instanceof Error;
         if (unchecked && cause.getClass().getName().startsWith("java.") && !(cause.getCause() instanceof IOException)) {
             report(cause);
         }

@@ -18,6 +18,7 @@ import io.netty.handler.codec.DecoderException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.NotYetConnectedException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -84,7 +85,8 @@ class NodeThreadsTest {
     @Test
     void theNetworkAndBadInputCauseNoFaults() throws InterruptedException {
         IOException reset = new IOException("reset");
-        var failures = List.of(reset, new UncheckedIOException(reset), new DecoderException(reset), new DecoderException("bad"));
+        var failures = List.of(reset, new UncheckedIOException(reset), new DecoderException(reset), new DecoderException("bad"),
+                new NotYetConnectedException());
         threads.start("link", () -> failures.forEach(Uncaught::reportIfBug)).join();
         assertThat(faults.count()).isZero();
         threads.start("link", () -> Uncaught.reportIfBug(new DecoderException(new IndexOutOfBoundsException()))).join();
