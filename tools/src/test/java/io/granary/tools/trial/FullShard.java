@@ -7,6 +7,7 @@ import io.granary.slots.Slot;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.granary.Run;
+import io.granary.tools.move.MigrationJob;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -215,6 +216,12 @@ final class FullShard {
             connection.answers(1);
         }
         target.resume();
+        for (TrialNode node : List.of(primary, target)) {
+            try (Connection connection = node.connect()) {
+                awaitUntil("the move has ended",
+                        () -> MovingSlots.jobs(connection).stream().map(MigrationJob::new).noneMatch(MigrationJob::isRunning));
+            }
+        }
     }
 
     void plannedFailover() throws Exception {
