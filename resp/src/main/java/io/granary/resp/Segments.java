@@ -18,15 +18,19 @@ import java.util.Objects;
  */
 @SuppressWarnings("ReachabilityFenceUsage") // an exception comes before the access, so it needs no fence
 public final class Segments {
-    /** The class of the segments that are accessed directly. */
-    private static final Class<?> DIRECT = Boolean.getBoolean("granary.direct-access") && PlatformDependent.hasUnsafe()
-            && PlatformDependent.isUnaligned() && ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN
-            ? MemorySegment.NULL.getClass() : Void.class;
+    private static final boolean ON = Boolean.getBoolean("granary.direct-access") && PlatformDependent.hasUnsafe()
+            && PlatformDependent.isUnaligned() && ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
+
+    /**
+     * The class of the segments that are accessed directly. Each method compares it itself: with a shared method, GET and SET take 5 %
+     * longer. {@link #ON} comes first, because the first compiler calls {@code getClass} of an interface through JNI.
+     */
+    private static final Class<?> DIRECT = MemorySegment.NULL.getClass();
 
     private Segments() {}
 
     public static byte getByte(MemorySegment bytes, long offset) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             return Checked.getByte(bytes, offset);
         }
         byte value = PlatformDependent.getByte(address(bytes, offset, Byte.BYTES));
@@ -35,7 +39,7 @@ public final class Segments {
     }
 
     public static short getShort(MemorySegment bytes, long offset) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             return Checked.getShort(bytes, offset);
         }
         short value = PlatformDependent.getShort(address(bytes, offset, Short.BYTES));
@@ -44,7 +48,7 @@ public final class Segments {
     }
 
     public static int getInt(MemorySegment bytes, long offset) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             return Checked.getInt(bytes, offset);
         }
         int value = PlatformDependent.getInt(address(bytes, offset, Integer.BYTES));
@@ -53,7 +57,7 @@ public final class Segments {
     }
 
     public static long getLong(MemorySegment bytes, long offset) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             return Checked.getLong(bytes, offset);
         }
         long value = PlatformDependent.getLong(address(bytes, offset, Long.BYTES));
@@ -62,7 +66,7 @@ public final class Segments {
     }
 
     public static void setByte(MemorySegment bytes, long offset, byte value) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             Checked.setByte(bytes, offset, value);
             return;
         }
@@ -71,7 +75,7 @@ public final class Segments {
     }
 
     public static void setShort(MemorySegment bytes, long offset, short value) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             Checked.setShort(bytes, offset, value);
             return;
         }
@@ -80,7 +84,7 @@ public final class Segments {
     }
 
     public static void setInt(MemorySegment bytes, long offset, int value) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             Checked.setInt(bytes, offset, value);
             return;
         }
@@ -89,7 +93,7 @@ public final class Segments {
     }
 
     public static void setLong(MemorySegment bytes, long offset, long value) {
-        if (classOf(bytes) != DIRECT) {
+        if (!ON || bytes.getClass() != DIRECT) {
             Checked.setLong(bytes, offset, value);
             return;
         }
@@ -99,21 +103,13 @@ public final class Segments {
 
     /** Copies bytes. The source and the target may overlap. */
     public static void copy(MemorySegment from, long fromOffset, MemorySegment to, long toOffset, long length) {
-        if (classOf(from) != DIRECT || classOf(to) != DIRECT || length < 0) {
+        if (!ON || from.getClass() != DIRECT || to.getClass() != DIRECT || length < 0) {
             Checked.copy(from, fromOffset, to, toOffset, length);
             return;
         }
         PlatformDependent.copyMemory(address(from, fromOffset, length), address(to, toOffset, length), length);
         reachabilityFence(from);
         reachabilityFence(to);
-    }
-
-    /**
-     * Takes an object, because the first compiler calls {@code getClass} of an interface through JNI, which takes 80 ns. The caller
-     * compares the class, so that the second compiler knows it in the code that follows.
-     */
-    private static Class<?> classOf(Object segment) {
-        return segment.getClass();
     }
 
     private static long address(MemorySegment bytes, long offset, long length) {
