@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A buffer for replies to one peer. It reuses its first chunk, and adds pooled chunks if the replies need more room. For one
+ * A buffer for replies to one peer. It reuses a few chunks, and adds pooled chunks if the replies need more room. For one
  * thread.
  *
  * <p>Only {@link #ensure} makes room; all other methods write without a check. After a chunk was passed to a receiver, it
@@ -31,12 +31,18 @@ public final class ReplyBuffer implements AutoCloseable {
     /** The watcher is asked each time that the buffer has grown by this amount. */
     public static final long WATCHED_BYTES = 1 << 20;
 
+    /** The chunks that are kept beside the current one. For a long reply, the pool would get memory from the system and return it. */
+    static final int SPARE_CHUNKS = 4;
+
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final short LINE_END = '\n' << 8 | '\r';
 
     private final ByteBufAllocator allocator;
     private final List<ByteBuf> full = new ArrayList<>();
     private long fullBytes;
+
+    /** Chunks that were passed to a receiver, which may still hold them. */
+    private final List<ByteBuf> spare = new ArrayList<>();
     /** Null until the first write. */
     private @Nullable ByteBuf chunk;
     private MemorySegment segment = MemorySegment.NULL;
@@ -246,6 +252,13 @@ public final class ReplyBuffer implements AutoCloseable {
     }
 
     private ByteBuf newChunk() {
+        while (!spare.isEmpty()) {
+            ByteBuf used = spare.removeLast();
+            if (takeBack(used)) {
+                return used;
+            }
+            used.release();
+        }
         return allocator.directBuffer(CHUNK_BYTES, CHUNK_BYTES);
     }
 
@@ -256,7 +269,12 @@ public final class ReplyBuffer implements AutoCloseable {
      */
     public void drain(Consumer<ByteBuf> taker) {
         if (!full.isEmpty()) {
-            full.forEach(taker);
+            for (ByteBuf each : full) {
+                if (spare.size() < SPARE_CHUNKS) {
+                    spare.add(each.retain());
+                }
+                taker.accept(each);
+            }
             full.clear();
             fullBytes = 0;
         }
@@ -303,6 +321,8 @@ public final class ReplyBuffer implements AutoCloseable {
     /** Releases all memory. Data that were not sent are lost. */
     @Override
     public void close() {
+        spare.forEach(ByteBuf::release);
+        spare.clear();
         full.forEach(ByteBuf::release);
         full.clear();
         fullBytes = 0;

@@ -182,22 +182,22 @@ public final class ReplyWriter {
 
     /** Inserts the header of an array in front of its {@code size} elements, which were written since the mark. */
     public void arrayBefore(long mark, long size) {
-        out.insert(mark, ("*" + size + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        headerBefore(mark, '*', size);
     }
 
     /** Inserts the header of a set in front of its {@code size} members, which were written since the mark. */
     public void setBefore(long mark, long size) {
-        out.insert(mark, ((resp3 ? "~" : "*") + size + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        headerBefore(mark, resp3 ? '~' : '*', size);
     }
 
     /** Inserts the header of a map in front of its {@code pairs} keys and values, which were written since the mark. */
     public void mapBefore(long mark, long pairs) {
-        out.insert(mark, (resp3 ? "%" + pairs + "\r\n" : "*" + pairs * 2 + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        headerBefore(mark, resp3 ? '%' : '*', resp3 ? pairs : pairs * 2);
     }
 
     /** Inserts an integer in front of everything that was written since the mark. */
     public void integerBefore(long mark, long value) {
-        out.insert(mark, (":" + value + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        headerBefore(mark, ':', value);
     }
 
     /** Inserts a bulk string of ASCII text in front of everything that was written since the mark. */
@@ -335,6 +335,15 @@ public final class ReplyWriter {
             out.putDecimal(count);
             out.putLineEnd();
         }
+    }
+
+    private void headerBefore(long mark, char type, long count) {
+        byte[] line = new byte[Decimal.length(count) + 3];
+        int end = Decimal.write(count, line, 1);
+        line[0] = (byte) type;
+        line[end] = '\r';
+        line[end + 1] = '\n';
+        out.insert(mark, line);
     }
 
     /** Writes a line with a type and a small integer. The caller must have made room for a word. */

@@ -80,6 +80,25 @@ class ReplyBufferTest {
     }
 
     @Test
+    void aLongReplyUsesTheChunksOfTheLastOneAgainUnlessTheyAreHeld() {
+        String text = letters(ReplyBuffer.SPARE_CHUNKS * ReplyBuffer.CHUNK_BYTES + 1);
+        put(text + text);
+        Written.drain(buffer);
+        long kept = (ReplyBuffer.SPARE_CHUNKS + 1L) * ReplyBuffer.CHUNK_BYTES;
+        assertThat(allocator.metric().usedDirectMemory()).isEqualTo(kept);
+
+        put(text);
+        assertThat(allocator.metric().usedDirectMemory()).isEqualTo(kept);
+
+        List<ByteBuf> held = new ArrayList<>();
+        buffer.drain(held::add);
+        put("-".repeat(text.length()));
+        StringBuilder received = new StringBuilder();
+        held.forEach(chunk -> Written.take(chunk, received));
+        assertThat(received).hasToString(text);
+    }
+
+    @Test
     void rewindForgetsWhatCameAfterTheMark() {
         put("kept");
         long mark = buffer.mark();
