@@ -20,6 +20,9 @@ public final class ExpirySearch {
 
     private static final int USUAL_KEYS = KeySample.KEYS / 2;
 
+    /** A search begins with so few keys if the searches before it have read {@link #THOROUGH_KEYS} in vain. */
+    private static final int FEW_KEYS = KeySample.KEYS / 8;
+
     /** If the search has seen each key so often on average without a removal, it ends in any case. */
     private static final int VISITS_MAX = 8;
 
@@ -75,10 +78,11 @@ public final class ExpirySearch {
         if (thorough) {
             sample.favourLargeKeys(nowMs, random);
         }
-        long left = thorough ? THOROUGH_KEYS : USUAL_KEYS;
+        boolean glances = !thorough && group == MemoryGroups.ANY && readInVain[group] >= THOROUGH_KEYS;
+        long left = thorough ? THOROUGH_KEYS : glances ? 1 : USUAL_KEYS;
         long living = 0;
         while (allowed.getAsBoolean() && (left > 0 || balances[group] > 0)) {
-            sample.takeRandom(nowMs, random);
+            sample.takeRandom(glances && left > 0 ? FEW_KEYS : KeySample.KEYS, nowMs, random);
             left -= sample.cost();
             boolean removed = removeExpired(group, nowMs);
             if (balances[group] > 0 && blocked && !removed) {

@@ -43,6 +43,22 @@ class ExpirySearchTest {
     }
 
     @Test
+    void aSearchThatHasLongBeenInVainStillNoticesAMassExpiry() {
+        try (Fixture fixture = new Fixture(true)) {
+            fill(fixture, "key", 1000, 1, NOW_MS - 1);
+            ExpirySearch search = search(fixture);
+            for (int i = 0; i < 1000; i++) {
+                search.run(MemoryGroups.ANY, false, NOW_MS - 1, () -> false);
+            }
+            assertThat(fixture.keyspace.size(0)).isEqualTo(1000);
+
+            search.run(MemoryGroups.ANY, false, NOW_MS, () -> false);
+
+            assertThat(fixture.keyspace.size(0)).isLessThan(100);
+        }
+    }
+
+    @Test
     void aSearchSaysWhyItHasLeftManyExpiredKeys() throws Exception {
         try (Fixture fixture = new Fixture(false)) {
             fill(fixture, "dead", 1000, 1, NOW_MS - 1);
