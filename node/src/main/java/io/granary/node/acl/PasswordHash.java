@@ -12,6 +12,9 @@ public final class PasswordHash {
 
     private static final Pattern VALID = Pattern.compile("[0-9a-f]{64}");
 
+    /** To create a digest takes longer than to hash a password. */
+    private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(PasswordHash::newDigest);
+
     private PasswordHash() {}
 
     static boolean isValid(String hash) {
@@ -23,8 +26,12 @@ public final class PasswordHash {
     }
 
     static String of(byte[] password) {
+        return HexFormat.of().formatHex(DIGESTS.get().digest(password));
+    }
+
+    private static MessageDigest newDigest() {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
         }

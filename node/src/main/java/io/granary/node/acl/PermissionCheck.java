@@ -73,7 +73,7 @@ public final class PermissionCheck implements KeyVisitor {
             patterns = selector.keys();
             deniedKey = 0;
             if (command.hasOneKey()) {
-                visit(command.firstKey(), command.keySpecs().list().getFirst().flags());
+                visit(command.firstKey(), command.oneKeyFlags());
             } else {
                 command.keys(checked, this);
             }

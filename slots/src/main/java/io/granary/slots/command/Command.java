@@ -53,6 +53,7 @@ public final class Command<C> {
     private int lastKey;
     private int keyStep;
     private boolean oneKey;
+    private int oneKeyFlags;
     private int index = -1;
     private @Nullable Command<C> container;
     private List<Command<C>> subcommands = List.of();
@@ -94,6 +95,7 @@ public final class Command<C> {
         lastKey = row.lastKey;
         keyStep = row.keyStep;
         oneKey = row.oneKey;
+        oneKeyFlags = row.oneKeyFlags;
     }
 
     /** Declares a command, such as {@code "GET"}, or a subcommand if the name has two words, such as {@code "CLIENT LIST"}. */
@@ -215,6 +217,7 @@ public final class Command<C> {
         row.lastKey = row.keySpecs.lastKey();
         row.keyStep = row.keySpecs.keyStep();
         row.oneKey = row.keySpecs.isOneKey();
+        row.oneKeyFlags = row.oneKey ? row.keySpecs.list().getFirst().flags() : 0;
         row.flagBits &= ~CommandFlag.MOVABLEKEYS.bit();
         row.flagBits |= row.keySpecs.movable() ? CommandFlag.MOVABLEKEYS.bit() : 0;
         return row;
@@ -414,6 +417,11 @@ public final class Command<C> {
     /** Whether each request has one key, at the same place and used in the same way. */
     public boolean hasOneKey() {
         return oneKey;
+    }
+
+    /** The bits of the {@link KeyFlag}s of a command that {@linkplain #hasOneKey has one key}. */
+    public int oneKeyFlags() {
+        return oneKeyFlags;
     }
 
     /** The argument that is the first key; 0 if there are no keys at a fixed place. */

@@ -29,6 +29,9 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
     public static final int TEXT_BYTES_MAX = 5 * 1024;
     /** The largest decimal exponent that matters. A text is too short to have enough digits to compensate for a larger one. */
     private static final int DECIMAL_EXPONENT_MAX = 20_000;
+    /** So many digits fit into a long, also hexadecimal ones. */
+    private static final int LONG_DIGITS = 15;
+
     private static final int FRACTION_DIGITS = 17;
     private static final BigInteger FRACTION_SCALE = BigInteger.TEN.pow(FRACTION_DIGITS);
 
@@ -101,9 +104,7 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
     /** The number in decimal digits without an exponent, with at most 17 digits behind the point and no trailing zeros. */
     @Override
     public String toString() {
-        BigInteger magnitude = mantissa.abs().multiply(FRACTION_SCALE);
-        BigInteger scaled = exponent >= 0 ? magnitude.shiftLeft(exponent) : shiftRightToNearest(magnitude, -exponent, false);
-        String digits = scaled.toString();
+        String digits = scaledDigits();
         if (digits.length() <= FRACTION_DIGITS) {
             digits = "0".repeat(FRACTION_DIGITS + 1 - digits.length()) + digits;
         }
@@ -115,6 +116,24 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
         String fraction = end == point ? "" : "." + digits.substring(point, end);
         String text = digits.substring(0, point) + fraction;
         return mantissa.signum() < 0 && !text.equals("0") ? "-" + text : text;
+    }
+
+    /** The magnitude times {@link #FRACTION_SCALE}, rounded to an integer. Usual numbers need only the arithmetic of longs. */
+    private String scaledDigits() {
+        BigInteger magnitude = mantissa.abs();
+        if (exponent > 0 || exponent < -Long.SIZE || magnitude.bitLength() > Long.SIZE) {
+            BigInteger scaled = magnitude.multiply(FRACTION_SCALE);
+            return (exponent >= 0 ? scaled.shiftLeft(exponent) : shiftRightToNearest(scaled, -exponent, false)).toString();
+        }
+        long scale = FRACTION_SCALE.longValue();
+        long whole = exponent == -Long.SIZE ? 0 : magnitude.longValue() >>> -exponent;
+        long fraction = exponent == 0 ? 0 : magnitude.longValue() << Long.SIZE + exponent;
+        long decimals = Math.unsignedMultiplyHigh(fraction, scale);
+        long rest = fraction * scale;
+        if (rest < 0 && (rest != Long.MIN_VALUE || (decimals & 1) != 0)) {
+            decimals++;
+        }
+        return Long.toUnsignedString(decimals == scale ? whole + 1 : whole).concat(Long.toString(scale + decimals).substring(1));
     }
 
     /** {@code digits} times ten to the {@code power}; null if the result is infinite. */
@@ -179,7 +198,9 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
                 return null;
             }
             int unit = hexadecimal ? 4 : 1;
-            return new Digits(new BigInteger(digits.toString(), radix), exponent - behindPoint * unit);
+            BigInteger value = digits.length() <= LONG_DIGITS ? BigInteger.valueOf(Long.parseLong(digits, 0, digits.length(), radix))
+                    : new BigInteger(digits.toString(), radix);
+            return new Digits(value, exponent - behindPoint * unit);
         }
 
         /** The exponent that ends the text: 0 if there is no text left, or null if the rest is not an exponent. */

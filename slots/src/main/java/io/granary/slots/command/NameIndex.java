@@ -22,26 +22,23 @@ final class NameIndex<C> {
     private static final long HIGH_BITS = 0x80 * ONES;
 
     private final int shift;
-    private final long[] heads;
-    private final long[] tails;
-    private final byte[][] names;
-    private final Command<C>[] commands;
+    private final Entry<C>[] entries;
+
+    /** One object, so that a look-up reads few cache lines. */
+    private record Entry<C>(long head, long tail, int length, String name, Command<C> command) {}
 
     NameIndex(List<String> words, List<Command<C>> rows) {
         int capacity = Integer.highestOneBit(Math.max(2, words.size() * 4 - 1)) * 2;
         shift = Long.SIZE - Integer.numberOfTrailingZeros(capacity);
-        heads = new long[capacity];
-        tails = new long[capacity];
-        names = new byte[capacity][];
-        commands = table(capacity);
+        entries = table(capacity);
         for (int i = 0; i < rows.size(); i++) {
             add(words.get(i).getBytes(StandardCharsets.ISO_8859_1), rows.get(i));
         }
     }
 
     @SuppressWarnings("unchecked")
-    private static <C> Command<C>[] table(int capacity) {
-        return (Command<C>[]) new Command<?>[capacity];
+    private static <C> Entry<C>[] table(int capacity) {
+        return (Entry<C>[]) new Entry<?>[capacity];
     }
 
     private void add(byte[] name, Command<C> command) {
@@ -53,13 +50,10 @@ final class NameIndex<C> {
         long head = head(segment, 0, folded.length);
         long tail = tail(segment, 0, folded.length);
         int at = slot(head, tail);
-        while (commands[at] != null) {
-            at = (at + 1) & (commands.length - 1);
+        while (entries[at] != null) {
+            at = (at + 1) & (entries.length - 1);
         }
-        heads[at] = head;
-        tails[at] = tail;
-        names[at] = folded;
-        commands[at] = command;
+        entries[at] = new Entry<>(head, tail, folded.length, new String(folded, StandardCharsets.ISO_8859_1), command);
     }
 
     /** The command that argument {@code i} names; null if there is none. */
@@ -70,11 +64,12 @@ final class NameIndex<C> {
         long head = head(bytes, offset, length);
         long tail = tail(bytes, offset, length);
         int at = slot(head, tail);
-        while (commands[at] != null) {
-            if (heads[at] == head && tails[at] == tail && same(names[at], bytes, offset, length)) {
-                return commands[at];
+        while (entries[at] != null) {
+            Entry<C> entry = entries[at];
+            if (entry.head() == head && entry.tail() == tail && entry.length() == length && same(entry.name(), bytes, offset, length)) {
+                return entry.command();
             }
-            at = (at + 1) & (commands.length - 1);
+            at = (at + 1) & (entries.length - 1);
         }
         return null;
     }
@@ -92,13 +87,10 @@ final class NameIndex<C> {
         return (int) ((head ^ Long.rotateLeft(tail, 29)) * 0x9E3779B97F4A7C15L >>> shift);
     }
 
-    /** Whether the lengths of two names are equal, and also the bytes between the first eight and the last eight. */
-    private static boolean same(byte[] name, MemorySegment bytes, long offset, int length) {
-        if (name.length != length) {
-            return false;
-        }
+    /** Whether two names of this length have the same bytes between the first eight and the last eight. */
+    private static boolean same(String name, MemorySegment bytes, long offset, int length) {
         for (int i = Long.BYTES; i < length - Long.BYTES; i++) {
-            if (name[i] != (byte) fold(getByte(bytes, offset + i) & 0xff)) {
+            if (name.charAt(i) != fold(getByte(bytes, offset + i) & 0xff)) {
                 return false;
             }
         }

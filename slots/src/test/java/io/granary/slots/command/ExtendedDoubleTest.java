@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
 import io.granary.slots.kit.RedisServer;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +36,19 @@ class ExtendedDoubleTest {
         assertThat(sum("1", "1e-17")).isEqualTo("1.00000000000000001");
         assertThat(sum("0", "4e-18")).isEqualTo("0");
         assertThat(sum("0", "-4e-18")).isEqualTo("0");
+    }
+
+    @Test
+    void theLastDigitIsRoundedToEvenWithEachExponent() {
+        for (String hex : List.of("0", "1", "-3", "8000000000000001", "-ffffffffffffffff", "10000000000000000", "c90fdaa22168c235")) {
+            for (int exponent = -70; exponent <= 2; exponent++) {
+                BigInteger mantissa = new BigInteger(hex, 16);
+                BigDecimal exact = new BigDecimal(mantissa).multiply(new BigDecimal(Math.scalb(1.0, exponent)));
+
+                assertThat(new ExtendedDouble(mantissa, exponent)).as("%sp%d", hex, exponent)
+                        .hasToString(exact.setScale(17, RoundingMode.HALF_EVEN).stripTrailingZeros().toPlainString());
+            }
+        }
     }
 
     @Test
