@@ -188,6 +188,8 @@ TABLES = {
         Row("PUBLISH to 10, no pipeline", f"PUBLISH news {VALUE}", clients=1, pipeline=1, crowd=10, crowd_sends="SUBSCRIBE news"),
         Row("PUBLISH to another node, no pipeline", f"PUBLISH news {VALUE}", clients=1, pipeline=1, crowd=1, crowd_sends="SUBSCRIBE news",
             crowd_at_replica=True),
+        Row("PUBLISH to another node, pauses of 1 ms", f"PUBLISH news {VALUE}", clients=1, pipeline=1, crowd=1, pause=0.001,
+            crowd_sends="SUBSCRIBE news", crowd_at_replica=True),
         Row("PUBLISH to 100, pipeline 16", f"PUBLISH news {VALUE}", clients=1, crowd=100, crowd_sends="SUBSCRIBE news"),
     ],
     "crowds": [
@@ -204,6 +206,7 @@ TABLES = {
         common("tracking", greeting="HELLO 3 ; CLIENT TRACKING ON"),
         common("keyspace events", directives={"notify-keyspace-events": "KEA"}, crowd=1, crowd_sends="SUBSCRIBE __keyevent@0__:hset"),
         common("LFU", directives={"maxmemory-policy": "allkeys-lfu"}),
+        common("allkeys-hits; Valkey: LRU", of_granary={"maxmemory-policy": "allkeys-hits"}),
         common("metrics, scraped in each turn", scraped=True),
         common("Granary: standalone port", standalone=True),
         common("Granary: a memory group", of_granary={"memory-group": "cache pattern app:key:* limit 500mb policy allkeys-lru"}),
