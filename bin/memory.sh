@@ -1,4 +1,4 @@
-# Sourced by granary-server: the memory of the process, and the size of the Java heap.
+# Sourced by granary-server: the memory of the process, the size of the Java heap, and other options that depend on the memory.
 
 # memory_of ROOT: sets memory to the megabytes that this process may use. That is the memory of the machine, or the lowest limit of the
 # control groups around the process, such as a container or a unit of systemd. ROOT is the folder with proc and sys.
@@ -55,4 +55,18 @@ young_of() {
     [ $young -le 64 ] || young=64
     [ $young -le $((memory / 128)) ] || young=$((memory / 128))
     echo $((young < 16 ? 16 : young))
+}
+
+# tuning_of LIMIT ROOT: prints the options that trade memory for CPU time (docs/internals/adr/0004). LIMIT is memory-limit in bytes, or 0.
+# From 2 GB on, the compiler inlines more, and the heap and the machine code get huge pages. The JVM would warn if Linux offers none, and
+# those of some ARM systems have 512 MB.
+tuning_of() {
+    pages=$2/sys/kernel/mm/transparent_hugepage
+    if [ "$memory" -lt 2048 ] || { [ ${#1} -le 10 ] && [ "$1" -gt 0 ] && [ "$1" -lt 2147483648 ]; }; then
+        echo -XX:FreqInlineSize=100
+    elif grep -qsv '\[never' "$pages/enabled" && grep -qsx 2097152 "$pages/hpage_pmd_size"; then
+        echo -XX:FreqInlineSize=200 -XX:+UseTransparentHugePages
+    else
+        echo -XX:FreqInlineSize=200
+    fi
 }

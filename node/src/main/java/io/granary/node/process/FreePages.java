@@ -70,7 +70,7 @@ final class FreePages {
             long start = -address & (ALIGNMENT - 1);
             long length = (zeros.byteSize() - start) & -ALIGNMENT;
             if (length > 0) {
-                // refused if the collector has moved the array meanwhile, or if the heap has huge pages
+                // refused if the collector has moved the array meanwhile, or if the heap has reserved huge pages
                 long _ = (long) madvise.invokeExact(zeros.asSlice(start), length, MADV_DONTNEED);
             }
         } catch (Throwable failure) {

@@ -12,15 +12,15 @@ public final class LaunchSettings {
 
     private LaunchSettings() {}
 
-    /** Prints a mark, whether the node runs as a daemon, its number of databases, and {@link ConfigInput#consumed}. */
+    /** Prints a mark, whether the node runs as a daemon, its number of databases, its memory limit, and {@link ConfigInput#consumed}. */
     public static void main(String[] arguments) throws IOException {
         ConfigInput input = new ConfigInput(System.in, System.getenv());
-        Map<String, String> values =
-                ConfigExcerpt.of(ServerArguments.of(arguments), input, Set.of("daemonize", "supervised", "cluster-databases")::contains);
+        Map<String, String> values = ConfigExcerpt.of(
+                ServerArguments.of(arguments), input, Set.of("daemonize", "supervised", "cluster-databases", "memory-limit")::contains);
         // a supervisor would think that a daemon has died
         boolean supervised = Set.of("systemd", "auto").contains(values.getOrDefault("supervised", "no"))
                 && !System.getenv().getOrDefault("NOTIFY_SOCKET", "").isEmpty();
         System.out.println(String.join(" ", "granary:launch", supervised ? "no" : values.getOrDefault("daemonize", "no"),
-                values.getOrDefault("cluster-databases", "1"), input.consumed()));
+                values.getOrDefault("cluster-databases", "1"), values.getOrDefault("memory-limit", "0"), input.consumed()));
     }
 }

@@ -46,6 +46,29 @@ class HeapSizeTest {
         assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).isEqualTo(youngMb + "\n");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            8192 | 0                    | always [madvise] never | 2097152   | 200 -XX:+UseTransparentHugePages
+            2048 | 2147483648           | [always] madvise never | 2097152   | 200 -XX:+UseTransparentHugePages
+            8192 | 18446744073709551615 | always madvise [never] | 2097152   | 200
+            8192 | 0                    | [always] madvise never | 536870912 | 200
+            8192 | 0                    |                        |           | 200
+            8192 | 268435456            | [always] madvise never | 2097152   | 100
+            1024 | 8589934592           | [always] madvise never | 2097152   | 100
+            """)
+    void onlyALargeNodeTradesMemoryForTime(String memoryMb, String limit, String modes, String pageBytes, String options,
+            @TempDir Path root) throws IOException {
+        if (modes != null) {
+            write(root.resolve("sys/kernel/mm/transparent_hugepage/enabled"), modes);
+            write(root.resolve("sys/kernel/mm/transparent_hugepage/hpage_pmd_size"), pageBytes);
+        }
+
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory=$0; tuning_of \"$@\"", memoryMb, limit,
+                root.toString()).redirectErrorStream(true).start();
+
+        assertThat(shell.getInputStream()).hasContent("-XX:FreqInlineSize=" + options);
+    }
+
     private static void write(Path file, String text) throws IOException {
         Files.createDirectories(file.getParent());
         Files.writeString(file, text + "\n");

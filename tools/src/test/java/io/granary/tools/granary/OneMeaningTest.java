@@ -78,11 +78,14 @@ class OneMeaningTest {
     void pipesAndTheStandardInputReachTheNode() throws IOException, InterruptedException {
         run(0, """
                 printf '# old Mac\\rtimeout 70\\r' | GRANARY_PROMISE=OFF entrypoint granary-server \\
-                    <(echo hz 20) --include <(echo tcp-keepalive 9) --requirepass café '--DAEMONIZE true' $PLACE -
+                    <(echo hz 20; echo Memory-Limit 1GB) \\
+                    --include <(echo tcp-keepalive 9) --requirepass café '--DAEMONIZE true' $PLACE -
                 """);
         assertThat(setting("café", "timeout")).isEqualTo("70");
         assertThat(setting("café", "hz")).isEqualTo("20");
         assertThat(setting("café", "tcp-keepalive")).isEqualTo("9");
+        assertThat(Path.of("/proc", Files.readString(folder.resolve("pid")).strip(), "cmdline")).content(StandardCharsets.UTF_8)
+                .as("the options of a small node").contains("FreqInlineSize=100").doesNotContain("+UseTransparentHugePages");
     }
 
     @Test

@@ -49,7 +49,7 @@ final class LimitedGroups implements AutoCloseable {
         Path group = Files.createTempDirectory(folder, "group");
         Files.writeString(group.resolve("memory.high"), limitBytes + "\n");
         return List.of("env", "GRANARY_HEAP=" + (limitBytes / 4 >> 20) + "m",
-                "JAVA_OPTS=-XX:CICompilerCount=2 -Dgranary.control-group=" + group);
+                "JAVA_OPTS=-XX:CICompilerCount=2 -XX:FreqInlineSize=100 -XX:-UseTransparentHugePages -Dgranary.control-group=" + group);
     }
 
     private boolean create(Path group, String limitFile, String swapFile) throws IOException {
