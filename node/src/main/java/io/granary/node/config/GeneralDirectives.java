@@ -47,8 +47,8 @@ final class GeneralDirectives {
             flag("crash-log-enabled", true, "Writes a report if the process crashes. The JVM writes its own report."),
             flag("crash-memcheck-enabled", true, "Tests the memory after a crash."),
             flag("use-exit-on-panic", false, "Exits without a core dump after an internal error.").hidden().ofNode(),
-            flag("disable-thp", false, "Keeps the data out of transparent huge pages. Redis's default is `yes`, because its saves fork.")
-                    .effective().fixed(),
+            flag("disable-thp", false, "Keeps the data out of transparent huge pages. Redis's default is `yes`, because its saves fork."
+                    + " For the JVM, put `-XX:-UseTransparentHugePages` into `JAVA_OPTS`.").effective().fixed(),
             flag("jemalloc-bg-thread", true,
                     "Lets a thread of jemalloc return memory to the system. Granary does not use jemalloc.").ofNode(),
             choice("oom-score-adj", "no",

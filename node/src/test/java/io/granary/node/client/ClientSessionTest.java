@@ -134,7 +134,7 @@ class ClientSessionTest {
     void aClosedClientLeavesNoMemoryBehind(String sent) {
         try (LoopFixture loop = new LoopFixture(FAULTY)) {
             loop.connect().send("SET k v\r\n");
-            long before = loop.allocator.metric().usedDirectMemory();
+            long before = loop.heldBytes();
             for (int i = 0; i < 20; i++) {
                 Peer peer = loop.connect();
                 peer.send(sent);
@@ -144,7 +144,7 @@ class ClientSessionTest {
             }
             loop.condition.delays().resume(PausePurpose.OPERATOR);
             loop.connect().send("SET k v\r\n");
-            assertThat(loop.allocator.metric().usedDirectMemory()).isEqualTo(before);
+            assertThat(loop.heldBytes()).isEqualTo(before);
             assertThat(loop.registry.sums().watchedKeys()).isZero();
             assertThat(loop.registry.monitors().any()).isFalse();
         }

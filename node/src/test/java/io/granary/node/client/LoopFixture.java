@@ -207,6 +207,12 @@ final class LoopFixture implements AutoCloseable {
         channels.forEach(EmbeddedChannel::runPendingTasks);
     }
 
+    /** The native memory in use, without the chunks that the event loop keeps for further replies. */
+    long heldBytes() {
+        buffers.replies().close();
+        return allocator.metric().usedDirectMemory();
+    }
+
     /** A client that has just connected. */
     Peer connect() {
         return connect(dispatcher, buffers);
