@@ -12,9 +12,6 @@ public final class PasswordHash {
 
     private static final Pattern VALID = Pattern.compile("[0-9a-f]{64}");
 
-    /** To create a digest takes longer than to hash a password. */
-    private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(PasswordHash::newDigest);
-
     private PasswordHash() {}
 
     static boolean isValid(String hash) {
@@ -26,12 +23,8 @@ public final class PasswordHash {
     }
 
     static String of(byte[] password) {
-        return HexFormat.of().formatHex(DIGESTS.get().digest(password));
-    }
-
-    private static MessageDigest newDigest() {
         try {
-            return MessageDigest.getInstance("SHA-256");
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
         }
