@@ -38,7 +38,7 @@ public final class BytePipe implements ReadableByteChannel {
         }
         chunks.add(chunk);
         bytes += chunk.readableBytes();
-        full = bytes >= BYTES_MAX;
+        full |= bytes >= BYTES_MAX;
         notifyAll();
         return !full;
     }

@@ -51,6 +51,16 @@ class BytePipeTest {
         pipe.close();
     }
 
+    /** Netty passes on what it has already read, such as the further records of TLS. */
+    @Test
+    void bytesThatArriveAfterTheStopDoNotCancelTheCallToGoOn() throws IOException {
+        assertThat(pipe.write(bytes(BytePipe.BYTES_MAX))).isFalse();
+        pipe.read(ByteBuffer.allocate(2));
+        pipe.write(bytes(1));
+        pipe.read(ByteBuffer.allocate(BytePipe.BYTES_MAX));
+        assertThat(roomAgain).hasValue(1);
+    }
+
     @Test
     void aReaderWaitsForBytes() throws Exception {
         CompletableFuture<Integer> read = CompletableFuture.supplyAsync(() -> {
