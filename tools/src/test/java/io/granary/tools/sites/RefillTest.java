@@ -100,6 +100,8 @@ class RefillTest extends TwoSites {
     private void pairWithLongQueue(Shape active, String backlog) {
         start(active, new Shape(1, 0), "--save", "", "--repl-backlog-size", backlog, "--cluster-databases", "2",
                 "--notify-keyspace-events", "Kg", "--rdbcompression", "no");
+        // At the usual delay, the smallest TCP window of the simulator needs minutes for these values.
+        line.delayMs(1);
         IntStream.range(0, 160).forEach(_ -> inSecondDatabase(eu, "RPUSH", "{b}queue", PAGE));
         pair();
         assertThat(us.ask("CONFIG", "SET", "maxmemory", "20mb")).isEqualTo("OK");
