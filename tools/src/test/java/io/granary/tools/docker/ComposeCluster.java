@@ -1,6 +1,7 @@
 package io.granary.tools.docker;
 
 import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.model.Network;
 import io.granary.node.embedded.NodePorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -26,7 +28,7 @@ final class ComposeCluster implements AutoCloseable {
     private static final int BUILD_MINUTES_MAX = 15;
 
     private final int portPrefix = freePortPrefix();
-    private final String network = "172.30." + ThreadLocalRandom.current().nextInt(80, 250);
+    private final String network = freeNetwork();
     private final Startable compose;
 
     private ComposeCluster(Path file) throws IOException, InterruptedException {
@@ -68,6 +70,14 @@ final class ComposeCluster implements AutoCloseable {
         return Math.ceilDiv(NodePorts.next(NODES + 10), 10);
     }
 
+    /** A run that was killed leaves its network behind. Compose fails if a network has the same addresses, or only the same name. */
+    private static String freeNetwork() {
+        List<String> taken = docker().listNetworksCmd().exec().stream().map(each -> each.getIpam().getConfig()).filter(Objects::nonNull)
+                .flatMap(List::stream).map(Network.Ipam.Config::getSubnet).toList();
+        List<String> free = IntStream.range(80, 250).mapToObj(i -> "172.30." + i).filter(each -> !taken.contains(each + ".0/24")).toList();
+        return free.get(ThreadLocalRandom.current().nextInt(free.size()));
+    }
+
     void up() {
         compose.start();
     }
@@ -104,7 +114,7 @@ final class ComposeCluster implements AutoCloseable {
 
     /** The name of the network that the nodes are in. */
     String networkName() {
-        return "granary-test-" + portPrefix;
+        return "granary-test-" + network.replace('.', '-');
     }
 
     void kill(int node) {
