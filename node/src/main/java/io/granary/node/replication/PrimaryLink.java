@@ -62,6 +62,8 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     /** Bytes of the stream that came before the snapshot was loaded, or null. */
     private @Nullable ByteBuf early;
     private volatile long heardNanos;
+    /** The last tick at which this link did not read. The silence before it ages the data, but is no fault of the primary. */
+    private long pausedNanos;
     private @Nullable LinkEnd end;
     /** Whether a thread is loading a snapshot. The link has not ended before that thread is done. */
     private boolean loading;
@@ -74,6 +76,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         this.clock = clock;
         this.timeoutMs = timeoutMs;
         heardNanos = clock.nanos();
+        pausedNanos = heardNanos;
     }
 
     // ---- from any thread ----
@@ -174,8 +177,11 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
 
     /** Runs once a second. Sends a sign of life, and ends the link if the primary was silent for too long. */
     private void tick() {
-        boolean waits = stage == Stage.LOADING || !channel().config().isAutoRead();
-        if (!waits && silentMs() > timeoutMs.getAsLong()) {
+        long now = clock.nanos();
+        if (stage == Stage.LOADING || !channel().config().isAutoRead()) {
+            pausedNanos = now;
+        }
+        if (Math.min(silentMs(), TimeUnit.NANOSECONDS.toMillis(now - pausedNanos)) > timeoutMs.getAsLong()) {
             end(LinkEnd.Kind.LOST, switch (stage) {
                 case STREAM -> "MASTER timeout: no data nor PING received...";
                 case ANNOUNCEMENT, TRANSFER -> "Timeout receiving bulk data from MASTER... If the problem persists try to"

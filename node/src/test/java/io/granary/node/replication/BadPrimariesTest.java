@@ -4,6 +4,7 @@ import static io.granary.node.replication.ScriptedPrimary.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.replication.ScriptedPrimary.Script;
 import io.granary.node.simulation.Simulated;
@@ -354,6 +355,18 @@ class BadPrimariesTest {
             node.follow(primary.port());
             await().until(() -> node.log().contains("MASTER timeout: no data nor PING received...")
                     && primary.connections() > 1);
+        }
+    }
+
+    /** The load takes five seconds. A primary may send nothing until the replica has acknowledged its snapshot. */
+    @Simulated
+    void theTimeOfALoadDoesNotCountAsSilence() {
+        try (Peer node = Peer.start(Kind.GRANARY, "--repl-timeout", "3", "--key-load-delay", "50000");
+                ScriptedPrimary primary = new ScriptedPrimary(snapshot(RDB))) {
+            node.follow(primary.port());
+            await().until(node::linkIsUp);
+            Pause.ms(1500);
+            assertThat(node.log()).doesNotContain("MASTER timeout");
         }
     }
 
