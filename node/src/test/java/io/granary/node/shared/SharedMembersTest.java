@@ -282,14 +282,15 @@ class SharedMembersTest {
         }
     }
 
-    @Test
+    @Simulated
     void theStateOutlivesAllDisksInARollingRestart() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, SHARED)) {
             on(cluster.node(0), client -> client.aclSetUser("alice", "on"));
-            on(cluster.node(0), client -> client.functionLoad(LIBRARY));
             awaitUsers(cluster.node(1), null, "alice", "default");
             awaitUsers(cluster.node(2), null, "alice", "default");
+            on(cluster.node(0), client -> client.functionLoad(LIBRARY));
             List<EmbeddedNode> nodes = cluster.nodes();
+            await().atMost(PATIENCE).until(() -> nodes.stream().allMatch(node -> libraries(node) == 1));
             for (int i = 0; i < nodes.size(); i++) {
                 EmbeddedNode node = nodes.get(i);
                 node.stop();
