@@ -23,7 +23,9 @@ public enum FeatureLevel {
     /** Version 0.4.0. */
     RELEASE_7(19),
     /** Version 0.5.0. */
-    RELEASE_8(20);
+    RELEASE_8(20),
+    /** Version 0.6.0. */
+    RELEASE_9(21);
 
     private static final FeatureLevel[] ALL = values();
 
