@@ -14,7 +14,7 @@
 # GRANARY_NET      the network's addresses without the last part, 172.30.77
 # GRANARY_NETWORK  its name, granary
 #
-# No acknowledged write is lost, and every read is current (docs/operating/promises.md):
+# No acknowledged write is lost, and every read is current (docs/operating/consistency.md):
 #   GRANARY_PROMISE=on docker compose up -d
 # A new cluster then also gets the append-only file.
 # GRANARY_WRITE_QUORUM and GRANARY_LINEARIZABLE_READS set single directives instead.

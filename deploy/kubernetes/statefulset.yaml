@@ -56,7 +56,7 @@ spec:
             # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Protect the bus".
             - name: GRANARY_BUS_SECRET
               valueFrom: {secretKeyRef: {name: granary-bus, key: secret, optional: true}}
-            # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/promises.md.
+            # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/consistency.md.
             - {name: GRANARY_PROMISE, value: ""}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

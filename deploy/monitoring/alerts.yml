@@ -1,4 +1,4 @@
-# Alert rules of Prometheus for Granary. docs/operating/operate.md explains the setup. The nodes belong to the job "granary".
+# Alert rules of Prometheus for Granary. docs/operating/administration.md explains the setup. The nodes belong to the job "granary".
 #
 # Each node reports its own problems, with a code and their effect on clients. The rules select the problems by their effect, so they also
 # cover the codes of later releases. docs/operating/troubleshooting.md has an entry for each code.

@@ -1,4 +1,4 @@
-# One shard of three nodes, which all vote: docs/operating/three-nodes.md.
+# One shard of three nodes, which all vote: docs/operating/high-availability.md.
 # docker/build-image once, then docker compose -f deploy/three-nodes/docker-compose.yml up --wait.
 #
 #                            from this machine       from containers on the network granary-three

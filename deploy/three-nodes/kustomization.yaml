@@ -1,4 +1,4 @@
-# kubectl apply -k deploy/three-nodes: one shard of three pods, which all vote. docs/operating/three-nodes.md is the manual.
+# kubectl apply -k deploy/three-nodes: one shard of three pods, which all vote. docs/operating/high-availability.md is the manual.
 # The image and the configuration are those of deploy/kubernetes. Do not apply this over a cluster with more pods: it would remove them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

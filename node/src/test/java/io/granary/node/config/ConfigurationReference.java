@@ -27,7 +27,7 @@ final class ConfigurationReference {
             stay as they are. So several nodes can share a file, and get their own values, such as `port` and `dir`, as
             arguments.
 
-            `source` names a database or a web service from which keys come ([sources](../features/sources.md)).
+            `source` names a database or a web service from which keys come ([sources](../features/read-through-write-behind.md)).
             `rename-command` gives a command another name, or removes it with `""`. `user name rule ...` declares a user with
             the rules of ACL SETUSER. Declare all users either in such lines or in the file of `aclfile`; both take precedence
             over `requirepass`. Granary refuses the directive `sentinel`.

@@ -36,7 +36,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What may happen to a cluster during a story, and with which settings. docs/operating/promises.md says what the cluster then keeps. */
+/** What may happen to a cluster during a story, and with which settings. docs/operating/consistency.md says what the cluster then keeps. */
 public enum Course {
 
     /** All faults, with a quorum. The nodes always have an append-only file, and find all writes in it. */

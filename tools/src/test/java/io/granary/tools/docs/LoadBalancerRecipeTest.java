@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Behind HAProxy with the configuration of {@code second-region.md}, Sidekiq goes on after each switch, and loses no job. */
+/** Behind HAProxy with the configuration of {@code disaster-recovery.md}, Sidekiq goes on after each switch, and loses no job. */
 @Tag("system")
 @ExtendWith(GenerousWaits.class)
 final class LoadBalancerRecipeTest {
@@ -85,7 +85,7 @@ final class LoadBalancerRecipeTest {
 
     /** The configuration of the page without its servers, for a port of this machine. */
     private static String recipe(int port) throws IOException {
-        String page = Files.readString(REPOSITORY.resolve("docs/operating/second-region.md"));
+        String page = Files.readString(REPOSITORY.resolve("docs/operating/disaster-recovery.md"));
         int begin = page.indexOf(BLOCK) + BLOCK.length();
         String block = page.substring(begin, page.indexOf("```", begin));
         assertThat(block).contains("bind :6379\n");

@@ -26,7 +26,8 @@ class OperationsTest {
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
     /** In this order a story continues from one page on the next. */
     private static final List<Path> PAGES = Stream.of("../README", "start/cache", "start/job-queue", "start/sharded-cluster",
-                    "operating/setup", "operating/operate", "operating/troubleshooting", "operating/move-in", "operating/three-nodes")
+                    "operating/setup", "operating/administration", "operating/troubleshooting", "operating/migrate-from-redis",
+                    "operating/high-availability")
             .map(name -> REPOSITORY.resolve("docs").resolve(name + ".md")).toList();
     /** The one command that is left out, because it runs the tests. */
     private static final String BUILD = "./mvnw verify";

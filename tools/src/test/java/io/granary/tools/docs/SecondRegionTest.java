@@ -22,8 +22,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays {@code second-region.md} with real nodes, TLS and passwords, over the line of {@link Regions}. Europe has two primaries, America
- * has one. The reader of the page works in America, and in Europe after its return.
+ * Plays {@code disaster-recovery.md} with real nodes, TLS and passwords, over the line of {@link Regions}. Europe has two primaries,
+ * America has one. The reader of the page works in America, and in Europe after its return.
  */
 @Tag("system")
 @EnabledOnOs(OS.LINUX)
@@ -76,7 +76,7 @@ final class SecondRegionTest {
     void thePageIsTrue() throws IOException, InterruptedException {
         regions.create();
         startBothSites();
-        for (Story.Step step : Story.of(List.of(REPOSITORY.resolve("docs/operating/second-region.md"))).getFirst().steps()) {
+        for (Story.Step step : Story.of(List.of(REPOSITORY.resolve("docs/operating/disaster-recovery.md"))).getFirst().steps()) {
             shell.enter(regions.entrance(reader));
             switch (step) {
                 case Story.WriteFile file -> shell.write(file.path(), file.content());

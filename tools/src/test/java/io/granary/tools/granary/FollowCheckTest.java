@@ -212,7 +212,7 @@ class FollowCheckTest {
         }
     }
 
-    /** The rights that docs/operating/move-in.md names. */
+    /** The rights that docs/operating/migrate-from-redis.md names. */
     @EachOldServer
     @Tag("system")
     void theRightsOfAReplicaAndOfAnOperatorAreEnough(OldServer program, @TempDir Path folder) throws IOException {

@@ -2,7 +2,7 @@ package io.granary.tools.operator;
 
 import java.util.List;
 
-/** The settings of {@code promises.md}. */
+/** The settings of {@code consistency.md}. */
 enum Setting {
     DEFAULT(""),
     APPEND_ONLY("--appendonly yes"),

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /**
  * The cluster, or a standalone server inside it, repeats every change of another server once and in order, whatever happens to the nodes:
- * docs/operating/move-in.md. No other feature may use the same keys.
+ * docs/operating/migrate-from-redis.md. No other feature may use the same keys.
  */
 final class FollowedServer implements Feature {
 

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Which writes a cluster has to keep during a play: docs/operating/promises.md. */
+/** Which writes a cluster has to keep during a play: docs/operating/consistency.md. */
 public enum Safety {
 
     /** All that it has acknowledged. */

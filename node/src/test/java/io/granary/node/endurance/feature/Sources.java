@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A source loads missing keys, and gets the latest value of each changed key: docs/features/sources.md. */
+/** A source loads missing keys, and gets the latest value of each changed key: docs/features/read-through-write-behind.md. */
 final class Sources implements Feature {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

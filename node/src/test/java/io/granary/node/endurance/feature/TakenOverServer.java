@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Clients write to a followed server and to the cluster, while an operator lets the cluster take over. In the end the cluster has each
- * write that one of them has confirmed: docs/operating/move-in.md.
+ * write that one of them has confirmed: docs/operating/migrate-from-redis.md.
  */
 final class TakenOverServer implements Feature {
 

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * An operator flushes a primary, and undoes that. If the node reports that all keys are back, they stay as confirmed writes do:
- * docs/operating/operate.md. No other feature may use the cluster.
+ * docs/operating/administration.md. No other feature may use the cluster.
  */
 final class UndoneFlushes implements Feature {
 

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys that are rows of a database, as in the examples of docs/features/sources.md. */
+/** Keys that are rows of a database, as in the examples of docs/features/read-through-write-behind.md. */
 abstract class DatabaseCases {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An example of docs/features/sources.md.
+ * An example of docs/features/read-through-write-behind.md.
  *
  * @param table the statements that create the table
  * @param directive the lines of the configuration
@@ -23,7 +23,8 @@ record SourceExample(String table, String directive, List<String> session) {
 
     /** The example with a database of this name. The page shows the commands only for PostgreSQL. */
     static SourceExample of(String database) throws IOException {
-        String page = Files.readString(Path.of(System.getProperty("basedir", ".")).resolve("../docs/features/sources.md"));
+        String page = Files.readString(
+                Path.of(System.getProperty("basedir", ".")).resolve("../docs/features/read-through-write-behind.md"));
         String first = section(page, "## Example with PostgreSQL\n");
         boolean isFirst = first.contains(database);
         String section = isFirst ? first : section(page, "## MariaDB and MySQL\n");
