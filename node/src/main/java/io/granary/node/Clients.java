@@ -29,7 +29,7 @@ record Clients(
                 new ClientLimits(base.configuration(), base.condition().budget()), access.users(), keyspace, base.clock(),
                 base.faults(), base.log());
         access.users().listen(new UserConnections(registry));
-        base.condition().budget().count(MemoryPart.CLIENTS, registry::bufferBytes);
+        base.condition().budget().ledger().count(MemoryPart.CLIENTS, registry::bufferBytes);
         ServedChannels channels = new ServedChannels(
                 new PubSub(), Stream.generate(PubSub::new).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());
         BusyScripts busyScripts = new BusyScripts(base.condition(), keyspace);

@@ -78,6 +78,6 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
 
     @Override
     public boolean hasRoom(long bytes) {
-        return base.condition().budget().hasRoom(bytes);
+        return base.condition().budget().tryReclaim(bytes);
     }
 }

@@ -82,12 +82,12 @@ record Storage(
 
     private static void count(MemoryBudget budget, Keyspace keyspace, ReplicationLog history) {
         NativeMemory memory = keyspace.memory();
-        budget.count(MemoryPart.DATA, keyspace::usedMemory);
-        budget.count(MemoryPart.FLUSHED, keyspace.flushed()::bytes);
-        budget.count(MemoryPart.SNAPSHOT, keyspace::snapshotBytes);
-        budget.count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
-                - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.bytes(MemoryPart.SNAPSHOT));
-        budget.count(MemoryPart.LOG, history::memoryBytes);
+        budget.ledger().count(MemoryPart.DATA, keyspace::usedMemory);
+        budget.ledger().count(MemoryPart.FLUSHED, keyspace.flushed()::bytes);
+        budget.ledger().count(MemoryPart.SNAPSHOT, keyspace::snapshotBytes);
+        budget.ledger().count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
+                - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.ledger().bytes(MemoryPart.SNAPSHOT));
+        budget.ledger().count(MemoryPart.LOG, history::memoryBytes);
     }
 
     /**

@@ -50,7 +50,8 @@ final class ClientEviction {
         if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(COPIES_OF_REQUEST * bytes)) {
             return false;
         }
-        log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.shortage() + ": " + ClientText.of(session));
+        log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.report().shortage() + ": "
+                + ClientText.of(session));
         return true;
     }
 
@@ -98,14 +99,14 @@ final class ClientEviction {
 
     /** A client with small buffers stays as long as possible, because {@link #evict} may find larger ones. */
     private boolean mustGiveWay(long bytes) {
-        return budget.isLimited() && budget.mustGiveWay(MemoryPart.CLIENTS, Math.max(bytes, budget.bytes(MemoryPart.CLIENTS)))
+        return budget.isLimited() && budget.mustGiveWay(MemoryPart.CLIENTS, Math.max(bytes, budget.ledger().bytes(MemoryPart.CLIENTS)))
                 && (bytes > MemoryBudget.SMALL_BYTES || budget.pressure() == MemoryPressure.FULL);
     }
 
     /** How much clients may keep of so many bytes. They free more than is missing, so that the shortage does not return at once. */
     private long allowedOf(long bytes) {
         return !budget.mustGiveWay(MemoryPart.CLIENTS, bytes) ? bytes
-                : Math.max(budget.keptBytes(), bytes + Math.min(0, budget.roomBytes()) - 2 * budget.keptBytes());
+                : Math.max(budget.limit().keptBytes(), bytes + Math.min(0, budget.roomBytes()) - 2 * budget.limit().keptBytes());
     }
 
     /** Closes connections until the others keep to the limit, and fit into the process. From any thread. */
@@ -152,7 +153,8 @@ final class ClientEviction {
         if (session.outputBytes() > ClientSession.FREE_REPLY_BYTES) {
             session.output().discardAtClose();
         }
-        log.warning("Closing a client with buffers of " + bytes + " bytes, because " + budget.shortage() + ": " + ClientText.of(session));
+        log.warning("Closing a client with buffers of " + bytes + " bytes, because " + budget.report().shortage() + ": "
+                + ClientText.of(session));
     }
 
     long count() {

@@ -98,7 +98,8 @@ public final class ActiveDefrag {
             retriedNanos = nowNanos;
             compaction.retry();
         }
-        long baseBytes = Math.max(1, keyspace.usedMemory() / (condition.budget().isNearReserve() ? URGENCY : 1));
+        boolean nearReserve = condition.budget().knownRoomBytes() < condition.budget().limit().stepBytes();
+        long baseBytes = Math.max(1, keyspace.usedMemory() / (nearReserve ? URGENCY : 1));
         long tolerated = enabled.value() ? Math.max(ignoredBytes.value(), baseBytes / 100 * lowerPercent.value()) : Long.MAX_VALUE;
         if (!mayWork() || !compaction.work(tolerated, visitsMax.value(), () -> clock.nanos() - nowNanos >= sliceNanos)) {
             endedNanos.addAndGet(currentNanos());

@@ -43,11 +43,11 @@ final class DataCeiling {
     }
 
     private long fittingBytes(long maxmemory) {
-        long usual = budget.dataBytesMax();
+        long usual = budget.sizing().dataBytesMax();
         if (Math.max(maxmemory, loadedBytes) <= usual) {
             return usual;
         }
-        long tight = budget.tightDataBytesMax();
+        long tight = budget.sizing().tightDataBytesMax();
         return Math.max(usual, maxmemory > 0 && maxmemory <= tight ? maxmemory : Math.min(loadedBytes, tight));
     }
 

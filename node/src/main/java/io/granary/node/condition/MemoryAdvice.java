@@ -3,6 +3,7 @@ package io.granary.node.condition;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.DataSizing;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.system.Machine;
 import org.jspecify.annotations.Nullable;
@@ -40,19 +41,19 @@ public record MemoryAdvice(long memoryBytes, boolean limited) {
 
     /** The rule that this {@code maxmemory} breaks; null if it fits. */
     public static @Nullable MemoryAdvice against(long maxmemory, MemoryBudget budget, long machineBytes) {
-        MemoryAdvice advice = new MemoryAdvice(budget.isLimited() ? budget.limitBytes() : machineBytes, budget.isLimited());
+        MemoryAdvice advice = new MemoryAdvice(budget.isLimited() ? budget.limit().bytes() : machineBytes, budget.isLimited());
         // a node inside another program pays for no JVM, so its automatic value is higher
-        return maxmemory > Math.max(advice.fittingBytes(), budget.automaticBytes()) ? advice : null;
+        return maxmemory > Math.max(advice.fittingBytes(), budget.sizing().automaticBytes()) ? advice : null;
     }
 
     /** The memory that the node needs for this {@code maxmemory}. */
     public long neededBytes(long maxmemory) {
-        return limited ? MemoryBudget.limitFor(maxmemory) : (long) ((double) maxmemory * DATA_FACTOR + JVM_BYTES);
+        return limited ? DataSizing.limitFor(maxmemory) : (long) ((double) maxmemory * DATA_FACTOR + JVM_BYTES);
     }
 
     /** The highest {@code maxmemory}. */
     public long fittingBytes() {
-        return limited ? MemoryBudget.dataBytes(memoryBytes) : (long) ((double) (memoryBytes - JVM_BYTES) / DATA_FACTOR);
+        return limited ? DataSizing.dataBytes(memoryBytes) : (long) ((double) (memoryBytes - JVM_BYTES) / DATA_FACTOR);
     }
 
     /** What a higher {@code maxmemory} costs. Continues "the node". */

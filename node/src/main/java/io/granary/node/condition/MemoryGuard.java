@@ -304,7 +304,7 @@ public final class MemoryGuard implements AutoCloseable {
             String state = refuses ? "refuses writes, because its memory is full"
                     : "will soon refuse writes, because its memory is nearly full";
             String size = most == effectiveLimit() && !ceiling.isClosed() ? HumanBytes.of(most)
-                    : "memory-limit " + HumanBytes.of(budget.limitBytes());
+                    : "memory-limit " + HumanBytes.of(budget.limit().bytes());
             report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
                     state + " (" + size + ")").fact("maxmemory", most).fact("used-bytes", most - free));
         }
@@ -333,7 +333,7 @@ public final class MemoryGuard implements AutoCloseable {
     /** The part of {@code maxmemory} that is left for the data; the highest number if it is not set. */
     private long maxmemoryBytes() {
         long most = effectiveLimit();
-        return most == 0 ? Long.MAX_VALUE : most - (budget.isLimited() ? 0 : budget.bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
+        return most == 0 ? Long.MAX_VALUE : most - (budget.isLimited() ? 0 : budget.ledger().bytes(MemoryPart.CLIENTS)) - BYTES_MIN;
     }
 
     /**

@@ -95,13 +95,13 @@ public final class ProcessProblems implements ProblemSource {
         }
         MemoryBudget budget = condition.budget();
         boolean exhausted = budget.pressure().reaches(MemoryPressure.SHORT);
-        if (exhausted || budget.hasRefusedLately()) {
+        if (exhausted || budget.report().hasRefusedLately()) {
             String cause = condition.replica() && budget.pressure() == MemoryPressure.FULL
                     ? "takes no changes from its primary, because it has "
                     : exhausted ? "has no memory for large requests and buffers, because it has "
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, exhausted ? Effect.AT_RISK : Effect.NONE, cause + budget.usage())
-                    .fact("limit-bytes", budget.limitBytes()).fact("used-bytes", budget.usedBytes()));
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, exhausted ? Effect.AT_RISK : Effect.NONE, cause + budget.report().usage())
+                    .fact("limit-bytes", budget.limit().bytes()).fact("used-bytes", budget.ledger().usedBytes()));
         } else if (maxmemory.value() > 0) {
             unfitting(report, budget, maxmemory.value());
         }

@@ -1,6 +1,7 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.system.Machine;
 import io.granary.resp.ReplyBuffer;
 import java.util.function.LongPredicate;
 
@@ -48,8 +49,8 @@ final class LongReplies {
         if (endsClient.test(bytes)) {
             throw new ReplyTooLongException("ERR the client is closed");
         }
-        if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && budget.refusesGrowth(bytes, MEASURED_BYTES)) {
-            throw new ReplyTooLongException(budget.hasRefusedLately() ? NO_MEMORY + " (memory-limit)" : NO_MEMORY);
+        if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && (budget.refuses(MEASURED_BYTES) || bytes > Machine.availableBytes())) {
+            throw new ReplyTooLongException(budget.report().hasRefusedLately() ? NO_MEMORY + " (memory-limit)" : NO_MEMORY);
         }
     }
 }

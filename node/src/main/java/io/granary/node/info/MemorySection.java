@@ -104,13 +104,13 @@ public final class MemorySection implements InfoSection {
     }
 
     private void writeBudget(InfoWriter out) {
-        out.size("memory_limit", budget.limitBytes())
+        out.size("memory_limit", budget.limit().bytes())
                 .field("memory_pressure", budget.measuredPressure().ordinal())
-                .field("memory_limit_used", budget.usedBytes());
+                .field("memory_limit_used", budget.ledger().usedBytes());
         for (MemoryPart part : MemoryPart.values()) {
-            out.field("mem_budget_" + part.name().toLowerCase(Locale.ROOT), budget.bytes(part));
+            out.field("mem_budget_" + part.name().toLowerCase(Locale.ROOT), budget.ledger().bytes(part));
         }
-        out.field("mem_budget_runtime", budget.runtimeBytes());
+        out.field("mem_budget_runtime", budget.ledger().runtimeBytes());
     }
 
     private static void write(InfoWriter out, GroupFigures group) {

@@ -124,7 +124,8 @@ final class SnapshotIntake {
                 throw stopped;
             }
             outgrown = way == Way.BESIDE;
-            throw new IOException("the snapshot does not fit beside the old data, because " + condition.budget().shortage(), stopped);
+            throw new IOException("the snapshot does not fit beside the old data, because "
+                    + condition.budget().report().shortage(), stopped);
         } finally {
             room.syncing(false);
             condition.loadingBeside(false);

@@ -59,13 +59,13 @@ public final class SyncRoom implements ProblemSource {
 
     /** Fails unless data of this size fit in the place of the present ones. */
     void requireInstead(long bytes) throws IOException {
-        if (bytes > keyspace.memory().size() || bytes > Math.max(keyspace.usedMemory(), condition.budget().capacityBytes())) {
+        if (bytes > keyspace.memory().size() || bytes > Math.max(keyspace.usedMemory(), condition.budget().sizing().capacityBytes())) {
             throw new IOException("the data take about " + HumanBytes.of(bytes) + ", and do not fit into the memory of this node");
         }
     }
 
     boolean isUsedUp() {
-        return !condition.budget().hasRoom(0);
+        return !condition.budget().tryReclaim(0);
     }
 
     /** Waits while even the reserve is nearly gone. Returns false if it has to stop. */
@@ -110,7 +110,7 @@ public final class SyncRoom implements ProblemSource {
         String reason = lack;
         if (loadWaits) {
             report.ifLasting().add(Problem.of(ProblemCode.SYNC_NO_ROOM, Effect.AT_RISK,
-                    "cannot finish the load of its data, because " + condition.budget().shortage()));
+                    "cannot finish the load of its data, because " + condition.budget().report().shortage()));
         } else if (!reason.isEmpty()) {
             report.ifLasting().add(Problem.of(ProblemCode.SYNC_NO_ROOM, Effect.AT_RISK,
                     "has no room for a full sync: a second copy of its data does not fit into its memory, and " + reason));

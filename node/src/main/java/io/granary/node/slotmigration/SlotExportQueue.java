@@ -280,7 +280,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
         } else if (memory.pressure().reaches(MemoryPressure.SHORT)
                 && memory.mustGiveWay(MemoryPart.MOVES, Math.min(changes, memoryBytes()))) {
-            breakOff("no more changes can wait for the target, because " + memory.shortage());
+            breakOff("no more changes can wait for the target, because " + memory.report().shortage());
         }
     }
 

@@ -72,7 +72,7 @@ public final class SlotMigrations implements AutoCloseable {
         imported = new ImportedSlots(services, steps);
         grants = new GrantPoller(services, steps);
         workers = new Workers("slot-import-", IMPORT_THREADS, ThreadPriority.BACKGROUND, services.faults());
-        services.condition().budget().count(
+        services.condition().budget().ledger().count(
                 MemoryPart.MOVES, () -> exports.isEmpty() ? 0 : exports.values().stream().mapToLong(Export::memoryBytes).sum());
         exporters = new Workers("slot-export-", EXPORTS_AT_ONCE, ThreadPriority.BACKGROUND, services.faults());
         handOvers = new Workers("slot-hand-over-", HAND_OVER_THREADS, ThreadPriority.PROMPT, services.faults());

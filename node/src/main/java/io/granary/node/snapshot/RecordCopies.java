@@ -125,7 +125,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     private void giveWayIfNeeded() {
         MemoryBudget budget = services.spools().budget();
         if (budget.mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
-            fail(NO_MEMORY + ", because " + budget.shortage());
+            fail(NO_MEMORY + ", because " + budget.report().shortage());
         }
     }
 

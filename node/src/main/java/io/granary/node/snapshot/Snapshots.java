@@ -36,7 +36,7 @@ public final class Snapshots implements AutoCloseable {
     public Snapshots(SnapshotServices services) {
         this.services = services;
         threads = services.faults().threads().with(ThreadPriority.BACKGROUND);
-        services.spools().budget().count(MemoryPart.SNAPSHOT, () -> {
+        services.spools().budget().ledger().count(MemoryPart.SNAPSHOT, () -> {
             RdbStream stream = current;
             return stream == null ? 0 : stream.waitingBytes();
         });

@@ -94,8 +94,8 @@ public final class Spools implements AutoCloseable {
 
     /** Fails if the folder is a tmpfs, and the node has no memory for so many further bytes in it. May wait for the disk. */
     public void requireMemoryForFile(long bytes) throws IOException {
-        if (!budget.hasRoom(bytes) && folder.isMemory()) {
-            throw new IOException("its file takes memory, and " + budget.shortage());
+        if (!budget.tryReclaim(bytes) && folder.isMemory()) {
+            throw new IOException("its file takes memory, and " + budget.report().shortage());
         }
     }
 
@@ -118,7 +118,7 @@ public final class Spools implements AutoCloseable {
 
     /** So many bytes may always stay in memory, because a healthy reader is a little behind, too. As many are fetched ahead. */
     long smallBytes() {
-        return budget.isLimited() ? Math.clamp(budget.limitBytes() / SMALL_IN_LIMIT, SMALL_BYTES_MIN, SMALL_BYTES_MAX) : SMALL_BYTES_MAX;
+        return budget.isLimited() ? Math.clamp(budget.limit().bytes() / SMALL_IN_LIMIT, SMALL_BYTES_MIN, SMALL_BYTES_MAX) : SMALL_BYTES_MAX;
     }
 
     /** The bytes between two syncs. */

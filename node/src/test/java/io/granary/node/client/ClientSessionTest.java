@@ -266,7 +266,7 @@ class ClientSessionTest {
             String large = setOf(200_000, "a");
             peer.send(large);
             loop.configuration.set(List.of("memory-limit", "1gb"), true);
-            loop.budget.count(MemoryPart.DATA, () -> 1000 << 20);
+            loop.budget.ledger().count(MemoryPart.DATA, () -> 1000 << 20);
             assertThat(peer.read(large, 0)).isEqualTo(LoopBuffers.READ_BYTES);
         }
     }

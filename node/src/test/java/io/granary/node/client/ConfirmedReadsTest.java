@@ -218,11 +218,11 @@ class ConfirmedReadsTest {
         loop.configuration.set(List.of("memory-limit", "16mb"), true);
         writeUnconfirmed("SETRANGE a 99999 x");
         assertThat(client.send("GET a\r\n") + client.send("PING\r\n")).isEmpty();
-        assertThat(loop.budget.bytes(MemoryPart.CLIENTS)).isBetween(100_000L, 101_000L);
+        assertThat(loop.budget.ledger().bytes(MemoryPart.CLIENTS)).isBetween(100_000L, 101_000L);
 
         replicate();
         assertThat(client.received()).endsWith("x\r\n+PONG\r\n");
-        assertThat(loop.budget.bytes(MemoryPart.CLIENTS)).isZero();
+        assertThat(loop.budget.ledger().bytes(MemoryPart.CLIENTS)).isZero();
     }
 
     @Test

@@ -140,7 +140,7 @@ final class LoopFixture implements AutoCloseable {
         registry = new ClientRegistry(
                 new ClientLimits(configuration, budget), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
         condition.budget(budget);
-        budget.count(MemoryPart.CLIENTS, registry::bufferBytes);
+        budget.ledger().count(MemoryPart.CLIENTS, registry::bufferBytes);
         PauseBarrier barrier = new PauseBarrier(keyspace);
         BusyScripts busyScripts = new BusyScripts(condition, keyspace);
         List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);

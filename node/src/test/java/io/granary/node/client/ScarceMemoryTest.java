@@ -29,7 +29,7 @@ class ScarceMemoryTest {
 
     @BeforeEach
     void fill() throws BadValueException {
-        loop.budget.count(MemoryPart.DATA, () -> 15 * KB * KB + 1);
+        loop.budget.ledger().count(MemoryPart.DATA, () -> 15 * KB * KB + 1);
         loop.configuration.set(List.of("memory-limit", "16mb"), true);
         assertThat(loop.budget.pressure()).isEqualTo(MemoryPressure.SHORT);
     }

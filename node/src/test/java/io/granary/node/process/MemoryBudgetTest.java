@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
 import io.granary.node.system.Clock;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +68,7 @@ class MemoryBudgetTest {
     @BeforeEach
     void fill() {
         for (MemoryPart part : MemoryPart.values()) {
-            budget.count(part, () -> partsMb.getOrDefault(part, 0L) * MB);
+            budget.ledger().count(part, () -> partsMb.getOrDefault(part, 0L) * MB);
         }
         take(MemoryPart.DATA, 770);
         take(MemoryPart.GAPS, 30);
@@ -95,15 +94,15 @@ class MemoryBudgetTest {
         long bytes = configuration.number("maxmemory").value();
         assertThat(bytes / MB).isEqualTo(dataMb);
         assertThat(configuration.matching(List.of("maxmemory"))).containsValue(Long.toString(bytes));
-        assertThat(MemoryBudget.dataBytes(MemoryBudget.limitFor(bytes))).isGreaterThanOrEqualTo(bytes);
+        assertThat(DataSizing.dataBytes(DataSizing.limitFor(bytes))).isGreaterThanOrEqualTo(bytes);
     }
 
     @Test
     void theLowerOfBothLimitsApplies() throws BadValueException {
         configuration.set(List.of("memory-limit", "2gb"), true);
-        assertThat(budget.limitBytes()).isEqualTo(1024 * MB);
+        assertThat(budget.limit().bytes()).isEqualTo(1024 * MB);
         configuration.set(List.of("memory-limit", "512mb"), true);
-        assertThat(budget.limitBytes()).isEqualTo(512 * MB);
+        assertThat(budget.limit().bytes()).isEqualTo(512 * MB);
         assertThat(budget.pressure()).isEqualTo(MemoryPressure.FULL);
     }
 
@@ -119,12 +118,9 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void thePressureRisesInStepsAndWakesItsListeners() {
-        List<MemoryPressure> seen = new ArrayList<>();
-        budget.onPressure(() -> seen.add(budget.pressure()));
+    void thePressureRisesInSteps() {
         assertThat(Stream.of(20, 21, 52, 53, 68, 69, 0).map(mb -> take(MemoryPart.LOG, mb).name()))
                 .containsExactly("NONE", "LOW", "LOW", "SHORT", "SHORT", "FULL", "NONE");
-        assertThat(seen).containsExactly(MemoryPressure.LOW, MemoryPressure.SHORT, MemoryPressure.FULL);
     }
 
     @Test
@@ -152,34 +148,34 @@ class MemoryBudgetTest {
     @Test
     void neitherBuffersNorScriptsTakeTheRoomOfTheData() {
         take(MemoryPart.CLIENTS, 60);
-        assertThat(budget.dataBytesMax()).isEqualTo((1024 - 48 - 140) * MB / 32 * 31);
+        assertThat(budget.sizing().dataBytesMax()).isEqualTo((1024 - 48 - 140) * MB / 32 * 31);
         container.jvmMb = 300;
         pass(1);
-        assertThat(budget.dataBytesMax()).isEqualTo(configuration.number("maxmemory").value());
+        assertThat(budget.sizing().dataBytesMax()).isEqualTo(configuration.number("maxmemory").value());
     }
 
     @Test
     void ofTheLogOnlyTheBacklogTakesTheRoomOfTightData() throws BadValueException {
         configuration.set(List.of("repl-backlog-size", "2mb"), true);
         take(MemoryPart.LOG, 20);
-        assertThat(budget.tightDataBytesMax()).isEqualTo((1024 - 24 - 2 - 140) * MB / 32 * 31);
+        assertThat(budget.sizing().tightDataBytesMax()).isEqualTo((1024 - 24 - 2 - 140) * MB / 32 * 31);
     }
 
     @Test
     void freedBuffersCauseNoRefusalAndARefusalShowsForAMinute() {
         container.freedMb = 70;
         container.nowMs += 100;
-        assertThat(budget.refuses(52 * MB) || budget.hasRefusedLately()).isFalse();
+        assertThat(budget.refuses(52 * MB) || budget.report().hasRefusedLately()).isFalse();
         assertThat(budget.refuses(53 * MB)).isTrue();
         pass(59);
-        assertThat(budget.hasRefusedLately()).isTrue();
+        assertThat(budget.report().hasRefusedLately()).isTrue();
         pass(1);
-        assertThat(budget.hasRefusedLately()).isFalse();
+        assertThat(budget.report().hasRefusedLately()).isFalse();
     }
 
     @Test
     void aMessageThatManySubscribersShareCountsOnce() {
-        budget.count(MemoryPart.CLIENTS, () -> 5000 * MB);
+        budget.ledger().count(MemoryPart.CLIENTS, () -> 5000 * MB);
         assertThat(budget.recount()).isEqualTo(MemoryPressure.NONE);
     }
 

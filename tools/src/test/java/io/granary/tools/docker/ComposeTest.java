@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.PortBinding;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.DataSizing;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.trial.RedisTools;
 import java.nio.file.Path;
@@ -208,7 +208,7 @@ class ComposeTest {
     @Order(4)
     @Tag("soak")
     void aCacheWhoseValuesGrowAndThatIsFlushedStaysInItsContainer() {
-        long limit = MemoryBudget.limitFor(CACHE_BYTES);
+        long limit = DataSizing.limitFor(CACHE_BYTES);
         int port = NodePorts.next();
         try (GenericContainer<?> node = new GenericContainer<>(ComposeCluster.IMAGE)) {
             node.withImagePullPolicy(_ -> false).withCreateContainerCmdModifier(create -> Objects.requireNonNull(

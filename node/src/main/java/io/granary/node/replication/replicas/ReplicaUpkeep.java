@@ -75,7 +75,7 @@ final class ReplicaUpkeep {
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();
             log.warning("Disconnecting replica " + link.name() + " (" + link.phase().text() + "), for which " + waiting
-                    + " bytes wait, because " + memory.shortage());
+                    + " bytes wait, because " + memory.report().shortage());
         }
     }
 

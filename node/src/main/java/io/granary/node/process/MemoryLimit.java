@@ -1,0 +1,76 @@
+package io.granary.node.process;
+
+import io.granary.node.config.Configuration;
+import io.granary.node.config.LongSetting;
+import io.granary.node.system.Clock;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The limit of a {@link MemoryBudget}: the lower of {@code memory-limit} and the cgroup limit. Both may change at run time. */
+public final class MemoryLimit {
+
+    private static final long NONE = Long.MAX_VALUE;
+    private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long STEP_DIVISOR = 64;
+    private static final long STEP_BYTES_MAX = 128L << 20;
+    /** A small process grows as fast as a large one, so its steps are up to twice as large a part. */
+    private static final long SMALL_STEP_BYTES = 8L << 20;
+
+    private final LongSetting configured;
+    private final @Nullable MemoryMeter meter;
+    private final Clock clock;
+    private volatile long systemBytes;
+    private long polledNanos;
+
+    MemoryLimit(Configuration configuration, @Nullable MemoryMeter meter, Clock clock) {
+        this.meter = meter;
+        this.clock = clock;
+        configured = configuration.number("memory-limit");
+        systemBytes = meter == null ? NONE : meter.limitBytes();
+        polledNanos = clock.nanos();
+    }
+
+    /** Reads the cgroup limit if that is due, and returns whether it has changed. Only one thread calls this. */
+    boolean poll() {
+        if (meter == null || clock.nanos() - polledNanos < POLL_NANOS) {
+            return false;
+        }
+        polledNanos = clock.nanos();
+        long before = systemBytes;
+        systemBytes = meter.limitBytes();
+        return systemBytes != before;
+    }
+
+    boolean isSet() {
+        return bytesOrMax() != NONE;
+    }
+
+    /** The limit in force; 0 for none. */
+    public long bytes() {
+        long bytes = bytesOrMax();
+        return bytes == NONE ? 0 : bytes;
+    }
+
+    /** The limit in force; the highest number for none. */
+    long bytesOrMax() {
+        long bytes = configured.value();
+        return Math.min(systemBytes, bytes == 0 ? NONE : bytes);
+    }
+
+    /** The unit of the pressure levels: about 1/64 of the limit. */
+    public long stepBytes() {
+        long part = bytesOrMax() / STEP_DIVISOR;
+        return Math.clamp(part, Math.min(2 * part, SMALL_STEP_BYTES), STEP_BYTES_MAX);
+    }
+
+    /** The memory that stays free for small buffers, and for work that can no longer be refused. */
+    public long reserveBytes() {
+        return 2 * stepBytes();
+    }
+
+    /** A consumer may keep so many bytes under any pressure. A healthy replica or client is a little behind, too. */
+    public long keptBytes() {
+        return stepBytes() / 2;
+    }
+}

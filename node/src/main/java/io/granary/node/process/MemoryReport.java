@@ -1,0 +1,42 @@
+package io.granary.node.process;
+
+import io.granary.node.system.Clock;
+import io.granary.node.system.HumanBytes;
+import java.util.concurrent.TimeUnit;
+
+/** What a {@link MemoryBudget} tells the operator. From any thread. */
+public final class MemoryReport {
+
+    private static final long REFUSAL_LASTS_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final MemoryLimit limit;
+    private final MemoryLedger ledger;
+    private final Clock clock;
+    private volatile long refusedNanos;
+
+    MemoryReport(MemoryLimit limit, MemoryLedger ledger, Clock clock) {
+        this.limit = limit;
+        this.ledger = ledger;
+        this.clock = clock;
+        refusedNanos = clock.nanos() - REFUSAL_LASTS_NANOS;
+    }
+
+    void noteRefusal() {
+        refusedNanos = clock.nanos();
+    }
+
+    /** Whether a request was refused, or a buffer given up, in the last minute. */
+    public boolean hasRefusedLately() {
+        return limit.isSet() && clock.nanos() - refusedNanos < REFUSAL_LASTS_NANOS;
+    }
+
+    /** For a message: "200.00M of the 256.00M that it may use (memory-limit)". */
+    public String usage() {
+        return HumanBytes.of(ledger.usedBytes()) + " of the " + HumanBytes.of(limit.bytes()) + " that it may use (memory-limit)";
+    }
+
+    /** The reason for a refusal, and the remedy. */
+    public String shortage() {
+        return "the node has " + usage() + ". Give it more memory, or lower maxmemory";
+    }
+}
