@@ -2,7 +2,7 @@
 
 # memory_of ROOT: sets memory to the megabytes that this process may use. That is the memory of the machine, or the lowest limit of the
 # control groups around the process, such as a container or a unit of systemd. ROOT is the folder with proc and sys.
-# Sets control_group to the folder of the group with this limit, or to nothing.
+# Sets control_group to the folder of the process's own group, or to nothing. From there, the node follows all limits while it runs.
 memory_of() {
     control_group=
     if [ -r "$1/proc/meminfo" ]; then
@@ -12,28 +12,39 @@ memory_of() {
         memory=$(($(sysctl -n hw.memsize 2>/dev/null || echo 1073741824) / 1048576))
     fi
     [ -r "$1/proc/self/cgroup" ] || return 0
-    while IFS=: read -r _ controllers group; do
+    hierarchy=
+    while IFS=: read -r _ controllers path; do
+        # A machine may have both versions of control groups. If version 1 has the memory controller, version 2 lacks it.
         case ,$controllers, in
-            ,,) apply_limits "$1/sys/fs/cgroup" "$group" memory.high
-                apply_limits "$1/sys/fs/cgroup" "$group" memory.max ;;
-            *,memory,*) apply_limits "$1/sys/fs/cgroup/memory" "$group" memory.limit_in_bytes ;;
+            ,,) hierarchy=$1/sys/fs/cgroup group=$path ;;
+            *,memory,*) hierarchy=$1/sys/fs/cgroup/memory group=$path; break ;;
         esac
     done < "$1/proc/self/cgroup"
+    [ -z "$hierarchy" ] || apply_limits "$hierarchy" "$group"
 }
 
-# apply_limits FOLDER GROUP FILE: lowers memory to the limits of a control group and of its parents. A container may have its own group in
-# the place of the root. Without a limit, the file says "max" or an enormous number.
+# apply_limits FOLDER GROUP: lowers memory to the limits of a control group and of its parents. A container may have its own group in
+# the place of the root. Version 1 then shows the limit of the hidden parents, such as a task of ECS, in memory.stat.
 apply_limits() {
-    rest=$2/
+    rest=${2%/}/
     while [ "$rest" != "${rest%/*}" ]; do
         rest=${rest%/*}
-        limit=max
-        [ ! -r "$1$rest/$3" ] || read -r limit < "$1$rest/$3" || :
-        case $limit in
-            ''|*[!0-9]*) ;;
-            *) [ $((limit / 1048576)) -ge "$memory" ] || { memory=$((limit / 1048576)); control_group=$1${rest%/}; } ;;
-        esac
+        [ ! -d "$1$rest" ] || control_group=${control_group:-$1$rest}
+        for limits in "$1$rest/memory.max" "$1$rest/memory.high" "$1$rest/memory.limit_in_bytes"; do
+            limit=max
+            [ ! -r "$limits" ] || read -r limit < "$limits" || :
+            apply_limit "$limit"
+        done
     done
+    [ ! -r "$control_group/memory.stat" ] || apply_limit "$(sed -n 's/^hierarchical_memory_limit //p' "$control_group/memory.stat")"
+}
+
+# apply_limit BYTES: lowers memory to a limit. A group without a limit has "max" or an enormous number.
+apply_limit() {
+    case $1 in
+        ''|*[!0-9]*) ;;
+        *) [ $(($1 / 1048576)) -ge "$memory" ] || memory=$(($1 / 1048576)) ;;
+    esac
 }
 
 # heap_of DATABASES: prints the largest heap in megabytes: a quarter of $memory, and 3 MB for each further database of a cluster.

@@ -11,22 +11,23 @@ public final class ProcessMemory implements MemoryMeter {
     private static final long CODE_DIVISOR = 8;
 
     private final @Nullable ControlGroup group = ControlGroup.ofThisProcess();
-    private volatile long groupLimitBytes = Long.MAX_VALUE;
+    private volatile ControlGroup.Limit groupLimit = ControlGroup.Limit.NONE;
     private final GrownHeap heap = new GrownHeap(Runtime.getRuntime()::totalMemory, System::gc);
 
     @Override
     public long limitBytes() {
         if (group != null) {
-            groupLimitBytes = group.limitBytes(groupLimitBytes);
+            groupLimit = group.limit(groupLimit);
         }
-        return groupLimitBytes;
+        return groupLimit.bytes();
     }
 
     /** Below the limit of the group, the node may share the group with others. Then only its own process counts. */
     @Override
     public long usedBytes(long limitBytes) {
         long own = Machine.residentBytes(limitBytes / CODE_DIVISOR);
-        return group == null || limitBytes < groupLimitBytes ? own : group.usedBytes(own);
+        ControlGroup.Limit limit = groupLimit;
+        return limit.group() == null || limitBytes < limit.bytes() ? own : limit.group().usedBytes(own);
     }
 
     @Override

@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control group of Linux that limits the memory of this process: a container, or a unit of systemd. Both versions of control groups
- * are known. The files are read at each call, because an operator may change the limit.
+ * A control group (cgroup) of Linux, of version 1 or 2: a container, or a unit or slice of systemd. The files are read at each call,
+ * because an operator may set, change or lift a limit at any level of the hierarchy.
  */
 public record ControlGroup(Path folder) {
 
@@ -18,36 +18,76 @@ public record ControlGroup(Path folder) {
 
     /** Above {@code memory.high}, the system slows the process down until it no longer answers. So it is a limit like the others. */
     private static final List<String> LIMIT_FILES = List.of("memory.max", "memory.high", "memory.limit_in_bytes");
+    /** In version 1, the lowest limit of a group and all its parents. A container may not see these parents, such as its task of ECS. */
+    private static final String INHERITED_LIMIT = "hierarchical_memory_limit ";
 
     private static final Set<String> OF_PROCESSES = Set.of("anon", "total_rss");
     private static final Set<String> OF_KERNEL = Set.of("sock", "pagetables");
     /** The files of a tmpfs. The system counts them as cache, but cannot drop them. Version 1 has both names. */
     private static final Set<String> OF_FILES = Set.of("shmem", "total_shmem");
 
-    /** Null if the memory has no limit, or if the process is not that of {@code granary-server}. */
+    /**
+     * The effective limit of a group.
+     *
+     * @param group the group whose usage counts towards the limit; null without a limit
+     */
+    public record Limit(long bytes, @Nullable ControlGroup group) {
+
+        public static final Limit NONE = new Limit(Long.MAX_VALUE, null);
+    }
+
+    /** The innermost group. Null if the system has none, or if the process is not that of {@code granary-server}. */
     public static @Nullable ControlGroup ofThisProcess() {
         String folder = System.getProperty(PROPERTY, "");
         return folder.isEmpty() ? null : new ControlGroup(Path.of(folder));
     }
 
-    /** The lowest limit; the highest number if there is none any more. */
+    /** The effective limit; the highest number if there is none. */
     public long limitBytes() {
-        return limitBytes(Long.MAX_VALUE);
+        return limit(Limit.NONE).bytes();
     }
 
-    /** @param knownBytes the result if a file cannot be read, as in a process that can open no more files */
-    public long limitBytes(long knownBytes) {
+    /**
+     * The lowest limit of this group and its parents. A limit that the machine cannot reach is none.
+     *
+     * @param known the result if a file cannot be read, as in a process that can open no more files
+     */
+    public Limit limit(Limit known) {
+        try {
+            Limit lowest = new Limit(inheritedLimitBytes(), this);
+            for (Path level = folder; level != null; level = level.getParent()) {
+                ControlGroup group = new ControlGroup(level);
+                long bytes = group.ownLimitBytes();
+                // of two groups with the same limit, the parent reaches it first
+                if (bytes <= lowest.bytes()) {
+                    lowest = new Limit(bytes, group);
+                }
+            }
+            return lowest.bytes() < Machine.physicalBytes() ? lowest : Limit.NONE;
+        } catch (IOException _) {
+            return known;
+        }
+    }
+
+    private long ownLimitBytes() throws IOException {
         long least = Long.MAX_VALUE;
         for (String file : LIMIT_FILES) {
-            List<String> lines = lines(file);
-            if (lines.isEmpty() && Files.exists(folder.resolve(file))) {
-                return knownBytes;
-            }
-            for (String line : lines) {
+            for (String line : read(file)) {
                 least = line.equals("max") ? least : Math.min(least, Long.parseLong(line));
             }
         }
         return least;
+    }
+
+    private long inheritedLimitBytes() throws IOException {
+        if (Files.exists(folder.resolve("memory.limit_in_bytes"))) {
+            for (String line : read("memory.stat")) {
+                if (line.startsWith(INHERITED_LIMIT)) {
+                    return Long.parseLong(line.substring(INHERITED_LIMIT.length()));
+                }
+            }
+        }
+        return Long.MAX_VALUE;
     }
 
     /**
@@ -76,11 +116,15 @@ public record ControlGroup(Path folder) {
 
     /** Empty if the group has no such file, or if the process can open no more files. */
     private List<String> lines(String name) {
-        Path file = folder.resolve(name);
         try {
-            return Files.exists(file) ? Files.readAllLines(file) : List.of();
+            return read(name);
         } catch (IOException _) {
             return List.of();
         }
+    }
+
+    private List<String> read(String name) throws IOException {
+        Path file = folder.resolve(name);
+        return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
     }
 }

@@ -29,6 +29,12 @@ public final class Machine {
         return Math.min(system().getTotalMemorySize(), group == null ? Long.MAX_VALUE : group.limitBytes());
     }
 
+    /** The memory of the machine, regardless of control groups; the highest number where the system does not tell. */
+    static long physicalBytes() throws IOException {
+        long bytes = Files.isReadable(MEMORY) ? figure(Files.readAllLines(MEMORY), "MemTotal:") : 0;
+        return bytes == 0 ? Long.MAX_VALUE : bytes;
+    }
+
     /** Memory that this process can still take without swapping, in bytes. Where the system does not tell, this is half of the memory. */
     public static long availableBytes() {
         long left = figure(MEMORY, "MemAvailable:");

@@ -2,10 +2,13 @@ package io.granary.node.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.system.ControlGroup.Limit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ControlGroupTest {
@@ -27,7 +30,31 @@ class ControlGroupTest {
     @Test
     void aFileThatCannotBeReadDoesNotLiftTheLimit() throws IOException {
         Files.createDirectory(folder.resolve("memory.max"));
-        assertThat(new ControlGroup(folder).limitBytes(2000)).isEqualTo(2000);
+        ControlGroup group = new ControlGroup(folder);
+        assertThat(group.limit(new Limit(2000, group)).bytes()).isEqualTo(2000);
+    }
+
+    @Test
+    void theLimitMovesBetweenAGroupAndItsParent() throws IOException {
+        ControlGroup slice = new ControlGroup(folder);
+        ControlGroup unit = new ControlGroup(Files.createDirectory(folder.resolve("unit")));
+        assertThat(unit.limit(Limit.NONE)).isEqualTo(Limit.NONE);
+        Files.writeString(folder.resolve("memory.max"), "3000\n");
+        assertThat(unit.limit(Limit.NONE)).isEqualTo(new Limit(3000, slice));
+        Files.writeString(folder.resolve("unit/memory.max"), "2000\n");
+        assertThat(unit.limit(Limit.NONE)).isEqualTo(new Limit(2000, unit));
+        Files.writeString(folder.resolve("unit/memory.max"), "4000\n");
+        assertThat(unit.limit(Limit.NONE)).isEqualTo(new Limit(3000, slice));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theFirstVersionTellsTheLimitOfAHiddenParent() throws IOException {
+        ControlGroup container = new ControlGroup(folder);
+        Files.writeString(folder.resolve("memory.limit_in_bytes"), "9223372036854771712\n");
+        assertThat(container.limit(Limit.NONE)).isEqualTo(Limit.NONE);
+        Files.writeString(folder.resolve("memory.stat"), "rss 300\nhierarchical_memory_limit 2000\nhierarchical_memsw_limit 4000\n");
+        assertThat(container.limit(Limit.NONE)).isEqualTo(new Limit(2000, container));
     }
 
     @Test

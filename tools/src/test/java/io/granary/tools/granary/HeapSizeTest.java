@@ -24,6 +24,7 @@ class HeapSizeTest {
             a slice of systemd     | 8  | 0::/system.slice/g.service  | system.slice/memory.max             | 1073741824          | 256
             a container, version 1 | 8  | 4:memory:/docker/1f         | memory/memory.limit_in_bytes        | 536870912           | 128
             a unit, version 1      | 8  | 4:cpu,memory:/g.service     | memory/g.service/memory.limit_in_bytes | 536870912        | 128
+            a task of ECS          | 8  | 4:memory:/ecs/task/1f       | memory/memory.stat | hierarchical_memory_limit 536870912  | 128
             no limit, version 1    | 8  | 4:memory:/                  | memory/memory.limit_in_bytes        | 9223372036854771712 | 2048
             """)
     void theHeapIsAQuarterOfTheMemory(String place, long machineGb, String group, String file, String limit, String heapMb,
@@ -31,12 +32,24 @@ class HeapSizeTest {
         write(root.resolve("proc/meminfo"), "MemTotal:       " + (machineGb << 20) + " kB\nMemFree:        1 kB");
         write(root.resolve("proc/self/cgroup"), "9:name=systemd:/\n" + group);
         write(root.resolve("sys/fs/cgroup").resolve(file), limit);
-        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; heap_of 1; echo \"$control_group\"",
-                root.toString()).redirectErrorStream(true).start();
-        boolean limited = limit.matches("[0-9]+") && Long.parseLong(limit) >> 30 < machineGb;
-        String limitingGroup = limited ? String.valueOf(root.resolve("sys/fs/cgroup").resolve(file).getParent()) : "";
-        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).as(place)
-                .isEqualTo(heapMb + "\n" + limitingGroup + "\n");
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; heap_of 1", root.toString())
+                .redirectErrorStream(true).start();
+        assertThat(shell.getInputStream()).as(place).hasContent(heapMb);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            0::/db.slice/g.service   | sys/fs/cgroup/db.slice/g.service
+            0::/                     | sys/fs/cgroup
+            4:memory:/g.service 0::/ | sys/fs/cgroup/memory/g.service
+            0::/ 4:memory:/docker/1f | sys/fs/cgroup/memory
+            """)
+    void theNodeLearnsItsOwnGroupAlsoWithoutALimit(String lines, String group, @TempDir Path root) throws IOException {
+        write(root.resolve("proc/self/cgroup"), lines.replace(' ', '\n'));
+        Files.createDirectories(root.resolve(group));
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; echo \"$control_group\"", root.toString())
+                .redirectErrorStream(true).start();
+        assertThat(shell.getInputStream()).hasContent(root.resolve(group).toString());
     }
 
     @ParameterizedTest
