@@ -1,6 +1,8 @@
 package io.granary.node;
 
+import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.MemorySize;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Server;
@@ -28,9 +30,10 @@ public final class Main {
 
     private static Server node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
+            MemorySize.requireRoomForProcess(configuration);
             Node node = new Node(configuration, log, Surroundings.MACHINE.with(new ProcessMemory()), shutdown);
             return configuration.flag("rehearsal").value() ? new RehearsingNode(node, Rehearsal.Length.USUAL) : node;
-        } catch (IllegalArgumentException e) {
+        } catch (BadValueException | IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }
     }

@@ -178,7 +178,11 @@ final class ConfigReader {
 
     /** Tells whether the name or the value is wrong, because Redis's error does not say so. */
     private String cause(@Nullable Setting setting, String name) {
-        if (setting != null || SPECIAL.contains(name) || ModuleLines.isSetting(name)) {
+        if (setting != null) {
+            String hint = setting.directive().syntax().hint();
+            return hint.isEmpty() ? "" : ": " + hint;
+        }
+        if (SPECIAL.contains(name) || ModuleLines.isSetting(name)) {
             return "";
         }
         String similar = configuration.similar(name);

@@ -10,7 +10,7 @@ import java.util.List;
 /** The directives about memory, eviction, expiry and freeing. */
 final class MemoryDirectives {
     static final List<Directive> TABLE = List.of(
-            size("memory-limit", 0, WholeNumber.UNBOUNDED, 0,
+            of("memory-limit", new MemorySize(), "0",
                     "The maximum memory of the whole node: data, buffers, scripts and the JVM. The limit of the container or the unit "
                             + "applies if it is lower, or if this is 0.").effective().ofNode(),
             of("maxmemory", new SizeOrAuto(), "0",

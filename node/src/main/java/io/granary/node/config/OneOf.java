@@ -62,6 +62,11 @@ final class OneOf implements ValueSyntax {
         return list(words.length);
     }
 
+    @Override
+    public String hint() {
+        return known == words.length ? "" : "the values are " + shape();
+    }
+
     private String list(int count) {
         StringBuilder list = new StringBuilder();
         for (String word : Arrays.copyOf(words, count)) {

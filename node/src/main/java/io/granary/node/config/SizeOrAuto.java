@@ -26,4 +26,9 @@ final class SizeOrAuto implements NumberSyntax {
     public String shape() {
         return size.shape() + ", or auto";
     }
+
+    @Override
+    public String hint() {
+        return size.hint() + ", or auto";
+    }
 }

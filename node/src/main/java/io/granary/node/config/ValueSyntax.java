@@ -18,6 +18,11 @@ public interface ValueSyntax {
     /** The values that are allowed, for the reference. */
     String shape();
 
+    /** What the refusal of a value does not tell, because it has the words of Redis; empty if it tells all. */
+    default String hint() {
+        return "";
+    }
+
     /** Whether one line may hold several arguments, which CONFIG SET takes in one, separated by single spaces. */
     default boolean takesManyWords() {
         return false;

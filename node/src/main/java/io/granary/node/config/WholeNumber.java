@@ -113,6 +113,11 @@ final class WholeNumber implements NumberSyntax {
         };
     }
 
+    @Override
+    public String hint() {
+        return form == Form.BYTES || form == Form.BYTES_OR_PERCENT ? "a size is a whole number of bytes, kb, mb or gb, such as 512mb" : "";
+    }
+
     private String range() {
         boolean open = most == UNBOUNDED || most == Long.MAX_VALUE;
         if (least == Integer.MIN_VALUE) {

@@ -204,6 +204,14 @@ class ConfigReaderTest {
         assertPlace(() -> Configuration.of(ServerArguments.of("--port", "x"), InputStream.nullInputStream()), "the arguments");
     }
 
+    @Test
+    void aRefusalInTheWordsOfRedisIsFollowedByTheValidValues() {
+        assertThatThrownBy(() -> read("maxmemory-policy allkeys-hit")).isInstanceOfSatisfying(ConfigFileException.class, refused ->
+                assertThat(refused.place()).contains("allkeys-lru", "allkeys-hits"));
+        assertPlace(() -> read("maxmemory 1Gi"),
+                folder.resolve("node.conf") + ", line 1: a size is a whole number of bytes, kb, mb or gb, such as 512mb, or auto");
+    }
+
     private static void assertPlace(ThrowingCallable reading, String place) {
         assertThatThrownBy(reading).isInstanceOfSatisfying(ConfigFileException.class, refused ->
                 assertThat(refused.place()).isEqualTo(place));

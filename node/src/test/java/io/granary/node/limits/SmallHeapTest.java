@@ -87,7 +87,8 @@ final class SmallHeapTest {
         try (Connection client = node.connect()) {
             reply(client, words("FT.CREATE full PREFIX 1 full: SCHEMA n NUMERIC"));
             assertThat(firstError(client, 40, i -> words("HSET full:" + i + " n " + i + " f", i + text(50 * KB)))).isEmpty();
-            client.configure("memory-limit", "1mb");
+            assertThat(error(client, words("CONFIG SET memory-limit 2048"))).contains("at least 96mb");
+            client.configure("memory-limit", "96mb");
             try (Connection late = node.connect()) {
                 assertThat(error(late, "EVAL", script, "0", "" + 4 * MB)).contains("memory for scripts", "memory-limit");
                 assertThat(error(late, "EVAL", script, "0", "1000")).isEmpty();
