@@ -104,6 +104,9 @@ public final class ProcessProblems implements ProblemSource {
                     .fact("limit-bytes", budget.limit().bytes()).fact("used-bytes", budget.ledger().usedBytes()));
         } else if (maxmemory.value() > 0) {
             unfitting(report, budget, maxmemory.value());
+        } else if (maxmemory.isAuto()) {
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE,
+                    "may grow until it is OOM-killed, because maxmemory auto finds neither a memory-limit nor a cgroup limit"));
         }
     }
 

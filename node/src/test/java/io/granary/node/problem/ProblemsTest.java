@@ -88,6 +88,14 @@ class ProblemsTest {
     }
 
     @Test
+    void maxmemoryAutoWithoutAnyLimitIsNamed() {
+        configure("maxmemory", "auto");
+        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).contains("maxmemory auto", "memory-limit");
+        configure("memory-limit", "1Gi");
+        awaitNoProblem();
+    }
+
+    @Test
     void aFullMemoryGroupIsNamed() {
         configure("memory-group", "sessions pattern session:* limit 1mb policy noeviction");
         assertThat(client.cli("SETRANGE", "session:1", "2000000", "x")).isEqualTo("(integer) 2000001");
