@@ -46,14 +46,14 @@ class TroubleshootingTest {
 
         assertThat(errors).as("the search finds each way to make an error")
                 .contains("ASK", "CLUSTERDOWN", "DENIED", "IOERR", "NOREPLICAS", "UNCONFIRMED");
-        errors.removeAll(entries("error"));
+        errors.removeAll(entries("Error"));
         assertThat(errors).as("errors without an entry").isEmpty();
     }
 
     @Test
     void eachProblemOfANodeHasAnEntry() throws IOException {
-        assertThat(entries("code")).containsExactlyInAnyOrderElementsOf(Stream.of(ProblemCode.values()).map(ProblemCode::label).toList());
-        assertThat(entries("effect")).containsExactlyElementsOf(Stream.of(Effect.values()).map(Effect::label).toList());
+        assertThat(entries("Code")).containsExactlyInAnyOrderElementsOf(Stream.of(ProblemCode.values()).map(ProblemCode::label).toList());
+        assertThat(entries("Effect")).containsExactlyElementsOf(Stream.of(Effect.values()).map(Effect::label).toList());
     }
 
     /** The codes in the first column of the tables with this heading. */
