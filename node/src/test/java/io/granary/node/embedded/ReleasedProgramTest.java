@@ -85,6 +85,8 @@ final class ReleasedProgramTest {
                 program.findVirtual(node, "stop", methodType(void.class)),
                 program.findStatic(cluster, "start", methodType(cluster, ClusterPlan.class)),
                 program.findStatic(cluster, "unformed", methodType(cluster, ClusterPlan.class)),
+                program.findVirtual(ClusterPlan.class, "withVoters", methodType(ClusterPlan.class)),
+                program.findVirtual(ClusterPlan.class, "withWitness", methodType(ClusterPlan.class)),
                 program.findVirtual(node, "isInSync", methodType(boolean.class)),
                 program.findVirtual(node, "pause", methodType(void.class)),
                 program.findVirtual(node, "resume", methodType(void.class)));

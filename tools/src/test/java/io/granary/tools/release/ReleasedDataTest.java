@@ -32,6 +32,7 @@ final class ReleasedDataTest {
     private static final Path FILES = Path.of("src/test/resources/release-0.1.0");
     private static final Path PAIR = Path.of("src/test/resources/release-0.3.0");
     private static final Path SHARD = Path.of("src/test/resources/release-0.4.0");
+    private static final Path VOTERS = Path.of("src/test/resources/release-0.5.0");
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
@@ -149,6 +150,28 @@ final class ReleasedDataTest {
         }
     }
 
+    @Simulated
+    @Tag("system")
+    void namedVotersOpenTheirDirectoriesAndFailOver() throws IOException {
+        TrialNode primary = nodeOf(VOTERS, "primary", 14831, "no");
+        TrialNode replica = nodeOf(VOTERS, "replica", 14832, "no");
+        List<TrialNode> nodes = List.of(primary, replica, nodeOf(VOTERS, "witness", 14833, "no"));
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
+        try {
+            for (TrialNode node : nodes) {
+                node.start();
+            }
+            soon.until(() -> primary.ask("DEL", "absent").equals("0"));
+            ReleasedKeys.assertIntact(primary.address(), 0);
+            soon.until(() -> replica.info("replication").text("master_link_status").equals("up"));
+            primary.kill();
+            soon.until(() -> replica.ask("DEL", "absent").equals("0"));
+            ReleasedKeys.assertIntact(replica.address(), 0);
+        } finally {
+            nodes.forEach(TrialNode::kill);
+        }
+    }
+
     private static TrialNode leader(TrialNode primary, TrialNode replica) throws IOException {
         return primary.info("replication").text("role").equals("master") ? primary : replica;
     }
@@ -160,7 +183,8 @@ final class ReleasedDataTest {
             }
         }
         return new TrialNode(SimulatedMachine.GRANARY, port, folder.resolve(name),
-                List.of("--cluster-enabled", "yes", "--appendonly", appendOnly, "--cluster-shared", "users functions settings"));
+                List.of("--cluster-enabled", "yes", "--appendonly", appendOnly, "--cluster-shared", "users functions settings",
+                        "--cluster-witness", name.equals("witness") ? "yes" : "no"));
     }
 
     @Test
