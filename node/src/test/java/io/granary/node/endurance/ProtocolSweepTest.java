@@ -140,7 +140,7 @@ class ProtocolSweepTest {
     }
 
     /** The copies of the snapshot and the log wait on disk. */
-    @Swept(sample = "spools")
+    @Swept
     @Tag("system")
     void fullSyncThroughSpools() throws IOException {
         List<Threshold> thresholds = List.of(Threshold.SPOOLING, Threshold.SPOOL_BATCH, Threshold.SPOOL_FETCH, Threshold.SPOOL_FILE);

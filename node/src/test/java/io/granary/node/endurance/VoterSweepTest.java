@@ -13,8 +13,6 @@ import org.junit.jupiter.api.Tag;
 @Tag("system")
 class VoterSweepTest {
 
-    private static final String SAMPLE = "voters";
-
     private final List<String> brokenRules = new ArrayList<>();
     private DurableCluster cluster;
     private DurableNode p1;
@@ -35,7 +33,7 @@ class VoterSweepTest {
         assertThat(brokenRules).isEmpty();
     }
 
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void failoverInOneShard() throws IOException {
         start(Shape.ONE_SHARD);
         DurableNode r2 = node("R2");
@@ -46,7 +44,7 @@ class VoterSweepTest {
                 .play();
     }
 
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void exclusionWithAWitness() throws IOException {
         start(Shape.WITNESS);
         sweep(p1, r1, node("W"))
@@ -61,7 +59,7 @@ class VoterSweepTest {
     }
 
     /** The two lists have no common node. No operator repeats a request, so a change that has begun must end by itself. */
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void twoRivalLists() throws IOException {
         start(Shape.ONE_SHARD);
         DurableNode r2 = node("R2");
@@ -71,7 +69,7 @@ class VoterSweepTest {
                 .play();
     }
 
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void toTheOwnersAndBackDuringSlotMoves() throws IOException {
         start(Shape.TWO_SHARDS);
         DurableNode p2 = cluster.p2;

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -22,8 +21,6 @@ final class SeedRun extends SimulatedRun {
     /** A run with so many seeds has to reach all rare situations. */
     private static final int SEEDS_OF_LONG_RUN = 500;
     private static final int FAILURES_MAX = Integer.getInteger("granary.failures", 10);
-    /** A test begins no further seed after so much real time. */
-    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(Long.getLong("granary.seconds", Long.MAX_VALUE));
     private static final int SHRINKING_PLAYS_MAX = Integer.getInteger("granary.shrink", 40);
 
     @Override
@@ -34,7 +31,7 @@ final class SeedRun extends SimulatedRun {
         Map<String, Integer> situations = new TreeMap<>();
         long begunNanos = System.nanoTime();
         int played = 0;
-        for (; played < seeds.length && problems.size() < FAILURES_MAX && System.nanoTime() - begunNanos < NANOS_MAX; played++) {
+        for (; played < seeds.length && problems.size() < FAILURES_MAX && hasTime(begunNanos); played++) {
             Play play = new Play(type.getName(), method.getName(), seeds[played], chosenSteps(), null);
             Outcome outcome = play(play);
             outcome.situations().forEach((situation, reached) -> situations.merge(situation, reached, Integer::sum));

@@ -3,12 +3,15 @@ package io.granary.node.simulation;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /** Replaces the call of a test by plays in the simulated JVM. */
 abstract class SimulatedRun implements InvocationInterceptor {
+
+    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(Long.getLong("granary.seconds", Long.MAX_VALUE));
 
     /** Returns the reports of the plays that have failed. */
     abstract List<String> playAll(Class<?> type, Method method);
@@ -30,6 +33,11 @@ abstract class SimulatedRun implements InvocationInterceptor {
         if (!problems.isEmpty()) {
             throw new AssertionError(String.join("\n\n", problems));
         }
+    }
+
+    /** Whether {@code -Dgranary.seconds} leaves real time for a further play. */
+    static boolean hasTime(long begunNanos) {
+        return System.nanoTime() - begunNanos < NANOS_MAX;
     }
 
     static Outcome play(Play play) {

@@ -1,6 +1,5 @@
 package io.granary.node.simulation;
 
-import io.granary.node.system.Build;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.tier.Tier;
 import java.lang.reflect.Method;
@@ -8,14 +7,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.IntStream;
 
 /**
  * Plays the recording of a {@link Swept} test, and then its cases.
  *
  * <ul>
- *   <li>{@code -Dgranary.sample} is any text that chooses the sample, or {@code all}. The default is {@link Swept#sample}.
- *   <li>{@code -Dgranary.part=2/8} plays the second of eight parts of all cases.
+ *   <li>{@code -Dgranary.sample} is any text that chooses the sample, or {@code all}. The seed also shuffles the cases.
+ *   <li>{@code -Dgranary.seconds} ends a run of all cases after this time for each seed, but not before the size of a sample.
  *   <li>{@code -Dgranary.case} plays all cases whose names match. A star stands for any text.
  * </ul>
  */
@@ -23,31 +21,45 @@ final class SweepRun extends SimulatedRun {
 
     private static final String ALL = "all";
     private static final String CASE = System.getProperty("granary.case");
-    private static final String PART = System.getProperty("granary.part");
-    /** Empty if the test or the commit chooses. */
     private static final String SAMPLE =
-            System.getProperty("granary.sample", Tier.current() == Tier.SOAK || CASE != null || PART != null ? ALL : "");
+            System.getProperty("granary.sample", Tier.current() == Tier.SOAK || CASE != null ? ALL : Tier.current().name());
+    /** Beyond the tier verify, a sample is so many times larger. The seeds of a test share it. */
+    private static final int SYSTEM_FACTOR = 6;
 
     static final boolean PLAYS_ALL = SAMPLE.equals(ALL) && CASE == null;
 
     @Override
     List<String> playAll(Class<?> type, Method method) {
         Swept swept = method.getAnnotation(Swept.class);
-        String sample = !SAMPLE.isEmpty() ? SAMPLE : !swept.sample().isEmpty() ? swept.sample() : Build.COMMIT + "-" + Tier.current();
+        boolean brief = Tier.current() == Tier.VERIFY;
+        int sampleSize = brief ? swept.cases() : SYSTEM_FACTOR * swept.cases() / swept.seeds();
         List<String> problems = new ArrayList<>();
-        for (long seed : Seeds.of(1, 1)) {
+        for (long seed : Seeds.of(brief ? 1 : swept.seeds(), swept.seeds())) {
             Play recording = new Play(type.getName(), method.getName(), seed, null, null);
             Outcome outcome = playAndReport(recording, problems);
             if (outcome.failure() == null) {
-                List<String> cases = choose(outcome.cases(), sample, swept.cases());
-                System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, cases.size(), outcome.cases().size(), sample);
-                if (cases.isEmpty()) {
-                    problems.add(recording + " has no such case. Its cases are:\n" + String.join("\n", outcome.cases()));
-                }
-                cases.forEach(name -> playAndReport(recording.ofCase(name), problems));
+                playCases(recording, outcome.cases(), sampleSize, problems);
             }
         }
         return problems;
+    }
+
+    private static void playCases(Play recording, List<String> all, int sampleSize, List<String> problems) {
+        List<String> cases = new ArrayList<>(all);
+        if (CASE != null) {
+            cases.removeIf(name -> !name.matches("\\Q" + CASE.replace("*", "\\E.*\\Q") + "\\E"));
+        }
+        if (cases.isEmpty()) {
+            problems.add(recording + " has no such case. Its cases are:\n" + String.join("\n", all));
+        }
+        Collections.shuffle(cases, new Random(SAMPLE.hashCode() + recording.seed()));
+        long begunNanos = System.nanoTime();
+        int played = 0;
+        while (played < cases.size() && (played < sampleSize || (SAMPLE.equals(ALL) && hasTime(begunNanos)))) {
+            playAndReport(recording.ofCase(cases.get(played++)), problems);
+        }
+        // .ci/run adds these numbers up
+        System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, played, all.size(), SAMPLE);
     }
 
     private static Outcome playAndReport(Play play, List<String> problems) {
@@ -59,19 +71,5 @@ final class SweepRun extends SimulatedRun {
             System.out.println(problems.getLast());
         }
         return outcome;
-    }
-
-    /** A smaller sample is the beginning of a larger one. The parts have the same mixture of cases, so they take equally long. */
-    private static List<String> choose(List<String> all, String sample, int sampleSize) {
-        List<String> cases = new ArrayList<>(all);
-        if (CASE != null) {
-            cases.removeIf(name -> !name.matches("\\Q" + CASE.replace("*", "\\E.*\\Q") + "\\E"));
-        }
-        Collections.shuffle(cases, new Random(sample.hashCode()));
-        String[] part = (PART == null ? "1/1" : PART).split("/", 2);
-        int index = Integer.parseInt(part[0]) - 1;
-        int parts = Integer.parseInt(part[1]);
-        return IntStream.range(0, cases.size()).filter(i -> i % parts == index).mapToObj(cases::get)
-                .limit(SAMPLE.equals(ALL) ? cases.size() : sampleSize).toList();
     }
 }

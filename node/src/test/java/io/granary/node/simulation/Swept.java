@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * A {@link Simulated} test with many cases of one seed. Its first play is a recording, which ends with {@link Simulation#offerCases}. Each
  * further play has a {@link Simulation#chosenCase}, and equals the recording until the test acts on this case.
  *
- * <p>The tiers verify and system play different samples of the cases, and soak plays all. {@link SweepRun} has the properties.
+ * <p>The tiers verify and system play fixed samples of the cases, and soak plays all. {@link SweepRun} has the properties.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -22,9 +22,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SweepRun.class)
 public @interface Swept {
 
-    /** The size of a sample. */
+    /** The size of the sample in the tier verify. */
     int cases() default 1;
 
-    /** A text that chooses the same sample for each commit. Without it, the commit chooses. */
-    String sample() default "";
+    /** How many consecutive seeds are recorded beyond the tier verify. With two, the seed can choose between both kinds of voters. */
+    int seeds() default 2;
 }

@@ -25,10 +25,9 @@ import org.junit.jupiter.api.Tag;
  * Whatever fails at whichever moment of a switch, a take-over or a rejoin: the pair recovers, and keeps its promises. The parties are the
  * runner and one other primary of each site. Messages on the line log nothing, so each delay of the line is a moment too.
  */
-@Tag("soak")
+@Tag("system")
 class SitesSweepTest extends PairPlay {
 
-    private static final String SAMPLE = "sites";
     private static final int DELAY_MS = 40;
     private static final int TICKS_MAX = 20;
     /** The way back and a new copy begin after the command has ended. */
@@ -80,7 +79,7 @@ class SitesSweepTest extends PairPlay {
         Pause.ms(SURPLUS_MS);
     }
 
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void plannedSwitch() throws IOException, InterruptedException {
         begin(false);
         requireInRecording(procedures.switchSites(this::interrupt));
@@ -88,7 +87,8 @@ class SitesSweepTest extends PairPlay {
     }
 
     /** The old site of a full cache fails in the middle of a switch, and does not return in time. */
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
+    @Tag("soak")
     void lossDuringSwitch() throws IOException, InterruptedException {
         begin(true);
         procedures.switchSites(command -> moments(command).awaitCase(List.of(BLACKOUT)).ifPresent(damage::strike));
@@ -102,7 +102,7 @@ class SitesSweepTest extends PairPlay {
     }
 
     /** A node has left the standby before. It must confirm no epoch to the old site. */
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
     void takeOver() throws IOException, InterruptedException {
         begin(false);
         Leavers.remove(us, applicationsOf(us), us.servers().getLast(), false);
@@ -114,7 +114,8 @@ class SitesSweepTest extends PairPlay {
         finish();
     }
 
-    @Swept(sample = SAMPLE)
+    @Swept(seeds = 1)
+    @Tag("soak")
     void rejoin() throws IOException, InterruptedException {
         begin(false);
         split();
