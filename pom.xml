@@ -913,7 +913,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Large data, further stories, and the tests with random input again, with a new seed. .ci/soak runs a part of it. -->
+      <!-- Large data, further stories, and the tests with random input again, with a new seed. Choose a class with -Dtest. -->
       <id>soak</id>
       <properties>
         <granary.test.heap>6g</granary.test.heap>

@@ -51,6 +51,7 @@ class VectorSearchTest {
     /** Also prints the processor time of VADD and VSIM, each time that the vector set has grown to one of the sizes. */
     @Test
     @Tag("soak")
+    @Tag("scale")
     void aSearchFindsThemAmongAMillion() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         try (InProcess measured = InProcess.measured(WithModules.TABLES)) {

@@ -47,6 +47,7 @@ class SimulatedStepsTest {
 
     @Simulated
     @Tag("soak")
+    @Tag("scale")
     void aClusterOfThirtyPrimariesKeepsItsPromises(@TempDir Path folder) throws IOException {
         Plays.simulateManyPrimaries(folder);
     }
