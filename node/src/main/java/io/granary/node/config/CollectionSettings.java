@@ -1,6 +1,7 @@
 package io.granary.node.config;
 
 import io.granary.slots.command.CollectionLimits;
+import java.util.Objects;
 
 /** The directives about how collections are stored, as one consistent set of values. */
 public final class CollectionSettings {
@@ -16,7 +17,7 @@ public final class CollectionSettings {
 
     /** Runs something when one of the values has changed. */
     public void onChange(ChangeListener action) {
-        EncodingDirectives.TABLE.forEach(directive -> configuration.number(directive.name()).onChange(action));
+        EncodingDirectives.TABLE.forEach(directive -> Objects.requireNonNull(configuration.find(directive.name())).onChange(action));
     }
 
     private synchronized void refresh() {
@@ -26,7 +27,7 @@ public final class CollectionSettings {
                 value("zset-max-listpack-entries"), value("zset-max-listpack-value"),
                 (int) value("list-max-listpack-size"), value("hll-sparse-max-bytes"),
                 value("stream-node-max-bytes"), value("stream-node-max-entries"),
-                value("stream-idmp-duration"), value("stream-idmp-maxsize"));
+                value("stream-idmp-duration"), value("stream-idmp-maxsize"), configuration.flag("stream-info-all-fields").value());
     }
 
     private long value(String directive) {

@@ -1,5 +1,6 @@
 package io.granary.node.config;
 
+import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.size;
 
@@ -45,7 +46,10 @@ final class EncodingDirectives {
                     .effective(),
             number("stream-idmp-maxsize", 1, 10_000, 100,
                     "How many idempotent IDs a new stream keeps for each producer. `XCFGSET` changes this for one stream.")
-                    .effective());
+                    .effective(),
+            flag("stream-info-all-fields", false,
+                    "Shows `nacked-count` and the IDMP fields in `XINFO STREAM` for all streams, as Redis 8.8 does. Older clients, such as"
+                            + " go-redis 9.17, reject them.").effective());
 
     private EncodingDirectives() { }
 }

@@ -19,7 +19,8 @@ final class TravellingNames {
             "maxmemory-policy", "maxmemory-samples", "memory-group", "lfu-log-factor", "lfu-decay-time", "active-expire-effort",
             "hash-max-listpack-entries", "hash-max-listpack-value", "list-max-listpack-size", "set-max-intset-entries",
             "set-max-listpack-entries", "set-max-listpack-value", "zset-max-listpack-entries", "zset-max-listpack-value",
-            "hll-sparse-max-bytes", "stream-node-max-bytes", "stream-node-max-entries", "stream-idmp-duration", "stream-idmp-maxsize");
+            "hll-sparse-max-bytes", "stream-node-max-bytes", "stream-node-max-entries", "stream-idmp-duration", "stream-idmp-maxsize",
+            "stream-info-all-fields");
 
     private final Configuration configuration;
     private final NodeCondition condition;

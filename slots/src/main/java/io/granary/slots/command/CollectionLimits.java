@@ -17,6 +17,7 @@ package io.granary.slots.command;
  * @param streamNodeEntries entries of a node of a stream; 0 for no limit
  * @param idempotentSeconds how long a new stream keeps the idempotent IDs of its producers
  * @param idempotentEntries how many of them it keeps for each producer
+ * @param allStreamFields whether XINFO STREAM also shows the fields of Redis 8 that a stream does not use
  */
 public record CollectionLimits(
         long hashEntries,
@@ -31,14 +32,15 @@ public record CollectionLimits(
         long streamNodeBytes,
         long streamNodeEntries,
         long idempotentSeconds,
-        long idempotentEntries) {
+        long idempotentEntries,
+        boolean allStreamFields) {
 
     /** The default values of redis.conf. */
     public static final CollectionLimits DEFAULT = new CollectionLimits(
-            512, 64, 512, 128, 64, 128, 64, -2, 3000, 4096, 100, 100, 100);
+            512, 64, 512, 128, 64, 128, 64, -2, 3000, 4096, 100, 100, 100, false);
 
     /** No limits: a value never changes its encoding because of the number or the length of its elements. */
     public static final CollectionLimits NONE = new CollectionLimits(
             Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE,
-            DEFAULT.listNode, Long.MAX_VALUE, 0, 0, DEFAULT.idempotentSeconds, DEFAULT.idempotentEntries);
+            DEFAULT.listNode, Long.MAX_VALUE, 0, 0, DEFAULT.idempotentSeconds, DEFAULT.idempotentEntries, false);
 }

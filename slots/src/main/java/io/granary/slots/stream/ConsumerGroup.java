@@ -162,6 +162,12 @@ public final class ConsumerGroup {
 
     // -- released entries
 
+    /** The number of pending entries that XNACK has released, and that no consumer has claimed since. */
+    long releasedCount() {
+        Consumer list = releaseList();
+        return list == null ? 0 : list.pendingCount();
+    }
+
     private @Nullable Consumer releaseList() {
         Consumer unnamed = consumer(names.memory(), 0, 0);
         return unnamed != null && unnamed.isReleaseList() ? unnamed : null;

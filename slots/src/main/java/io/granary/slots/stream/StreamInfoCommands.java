@@ -148,7 +148,7 @@ public final class StreamInfoCommands {
         long count = given < 0 ? DEFAULT_COUNT : given;
         ReplyWriter reply = call.reply();
         IdempotentIds idempotentIds = new IdempotentIds(stream);
-        boolean idempotent = idempotentIds.arePresent();
+        boolean idempotent = showsNewerFields(call, idempotentIds.arePresent());
         reply.map((full ? 9 : 10) + (idempotent ? 6 : 0));
         number(reply, "length", stream.length());
         long nodes = stream.length() == 0 ? 0 : stream.tree().head().leaves();
@@ -172,6 +172,11 @@ public final class StreamInfoCommands {
             reply.bulk("last-entry");
             entry(call, stream.entries(StreamId.MIN, StreamId.MAX, true));
         }
+    }
+
+    /** Clients for Redis 7.4 may reject an unknown field, or read the fields by position. They use neither IDMP nor XNACK. */
+    private static boolean showsNewerFields(SlotCall call, boolean used) {
+        return used || call.settings().limits().allStreamFields();
     }
 
     private static void producers(SlotCall call, IdempotentIds ids) {
@@ -201,12 +206,17 @@ public final class StreamInfoCommands {
         reply.bulk("groups");
         reply.array(groups.size());
         for (ConsumerGroup group : groups) {
-            reply.map(7);
+            long released = group.releasedCount();
+            boolean showsReleased = showsNewerFields(call, released > 0);
+            reply.map(showsReleased ? 8 : 7);
             reply.bulk("name");
             StreamReply.name(call, group.name());
             id(call, "last-delivered-id", group.lastId());
             progress(call, progress, group);
             number(reply, "pel-count", group.pendingCount());
+            if (showsReleased) {
+                number(reply, "nacked-count", released);
+            }
             pending(call, group, group.number(), count);
             List<ConsumerGroup.Listed> consumers = group.consumers();
             reply.bulk("consumers");
@@ -236,10 +246,11 @@ public final class StreamInfoCommands {
         while (more) {
             reply.array(ofGroup ? 4 : 3);
             StreamReply.id(call, pending.ms(), pending.sequence());
-            if (ofGroup) {
-                StreamReply.name(call, group.consumer(pending.consumer()).name());
+            Consumer consumer = ofGroup ? group.consumer(pending.consumer()) : null;
+            if (consumer != null) {
+                StreamReply.name(call, consumer.name());
             }
-            reply.integer(pending.deliveredMs());
+            reply.integer(consumer != null && consumer.isReleaseList() ? 0 : pending.deliveredMs());
             reply.integer(pending.deliveries());
             replied++;
             more = replied != count && pending.next();

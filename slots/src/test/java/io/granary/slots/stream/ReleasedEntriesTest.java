@@ -2,6 +2,7 @@ package io.granary.slots.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.resp.Frame;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.transcript.InProcess;
@@ -53,6 +54,18 @@ class ReleasedEntriesTest {
         assertPending(1);
         run("XNACK s g FAIL IDS 1 1-1");
         assertPending(1);
+    }
+
+    @Test
+    void xinfoCountsReleasedEntriesUntilTheyAreClaimed() {
+        run("XNACK s g FAIL IDS 1 1-1");
+        assertThat(fieldsOfGroup()).containsSequence(Frame.Bulk.of("nacked-count"), primary.ask("XLEN s"));
+        run("XAUTOCLAIM s g d 0 0");
+        assertThat(fieldsOfGroup()).doesNotContain(Frame.Bulk.of("nacked-count"));
+    }
+
+    private List<Frame> fieldsOfGroup() {
+        return primary.ask("XINFO STREAM s FULL").items().getLast().items().getFirst().items();
     }
 
     @Test

@@ -388,7 +388,7 @@ public final class InProcess implements Conversation {
         }
         values[names.indexOf(directive)] = value;
         return new CollectionLimits(values[0], values[1], values[2], values[3], values[4], values[5], values[6],
-                (int) values[7], values[8], values[9], values[10], values[11], values[12]);
+                (int) values[7], values[8], values[9], values[10], values[11], values[12], old.allStreamFields());
     }
 
     private static EvictionPolicy policy(String text) {
