@@ -112,6 +112,11 @@ final class SectionEffects {
 
     private void consumer(MemorySegment bytes, long content) {
         consumer = name(bytes, content);
+        long seenMs = Listpack.integer(bytes, Listpack.next(bytes, content));
+        if (consumer.length == 0 && seenMs == 0) {
+            // This is the list of released entries. The claim of its first entry creates it, as after XNACK.
+            return;
+        }
         name(name(effects.request(store.database(), 5).arg("XGROUP").arg("CREATECONSUMER")
                 .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)), group), consumer);
     }
