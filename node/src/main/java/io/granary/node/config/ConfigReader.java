@@ -178,6 +178,9 @@ final class ConfigReader {
 
     /** Tells whether the name or the value is wrong, because Redis's error does not say so. */
     private String cause(@Nullable Setting setting, String name) {
+        if (name.equals("sentinel")) {
+            return ": Granary needs no separate Sentinel. Set sentinel-port, sentinel-names and standalone-port on each node of a cluster";
+        }
         if (setting != null) {
             String hint = setting.directive().syntax().hint();
             return hint.isEmpty() ? "" : ": " + hint;

@@ -36,7 +36,8 @@ final class ImmediateAnswer {
     OptionalInt to(String[] arguments) {
         for (String argument : arguments) {
             if (argument.equals("--sentinel")) {
-                err.print("granary-server cannot be a Sentinel.\n");
+                err.print("granary-server cannot be a Sentinel for other servers, and needs none itself.\n"
+                        + "For Sentinel clients, set sentinel-port, sentinel-names and standalone-port on each node of a cluster.\n");
                 return OptionalInt.of(1);
             }
         }

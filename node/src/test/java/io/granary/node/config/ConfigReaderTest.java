@@ -205,6 +205,12 @@ class ConfigReaderTest {
     }
 
     @Test
+    void theFileOfASentinelIsRefusedWithTheDirectiveThatReplacesIt() {
+        assertThatThrownBy(() -> read("port 26379", "sentinel monitor mymaster 127.0.0.1 6379 2"))
+                .isInstanceOfSatisfying(ConfigFileException.class, refused -> assertThat(refused.place()).contains("sentinel-port"));
+    }
+
+    @Test
     void aRefusalInTheWordsOfRedisIsFollowedByTheValidValues() {
         assertThatThrownBy(() -> read("maxmemory-policy allkeys-hit")).isInstanceOfSatisfying(ConfigFileException.class, refused ->
                 assertThat(refused.place()).contains("allkeys-lru", "allkeys-hits"));

@@ -152,7 +152,7 @@ class ServerProcessTest {
         assertThat(run(this::stopping, "-h")).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("Usage: granary-server ");
         assertThat(run(this::stopping, "a.conf", "--sentinel")).isEqualTo(1);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("cannot be a Sentinel");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("cannot be a Sentinel", "sentinel-port");
         run(this::stopping, "--check-system");
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("[slow-clocksource]...", "[open-files]...");
         assertThat(calls).isEmpty();
