@@ -52,9 +52,9 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 peers.agreement().indexes());
         NodeFeature undo = undo(base, storage, peers, copies, node);
         NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
-                peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), peers.agreement()::isCatchingUp,
-                base.condition()::isInactiveSite, () -> copies.replication().state().connected(), base.clock(), base.log(), base.faults()),
-                base.configuration());
+                peers::view, peers.nodes(), peers.ports(), peers.cluster().endpoints(), clients.registry(), base.tls(),
+                peers.agreement()::isCatchingUp, base.condition()::isInactiveSite, () -> copies.replication().state().connected(),
+                base.clock(), base.log(), base.faults()), base.configuration());
         if (!base.clustered()) {
             return new Features(List.of(following, sources, indexes, undo, compare, sentinel), sourcedKeys, null);
         }

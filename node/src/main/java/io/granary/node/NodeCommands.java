@@ -134,7 +134,7 @@ final class NodeCommands {
     }
 
     private void addMessages(List<List<? extends Command<? super NodeCall>>> families) {
-        families.add(new PubSubCommands(clients.channels()).table());
+        families.add(new PubSubCommands(clients.channels(), peers.ports()::replicasServeClients).table());
         families.add(new PubSubReports(clients.channels()).table());
         families.add(new TrackingCommands(clients.tracking()).table());
     }
@@ -155,7 +155,7 @@ final class NodeCommands {
         OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
         ForgottenReplicas forgotten = new ForgottenReplicas(replicas, replication.dataset(), peers::view);
         DuplicateReplicas duplicates = new DuplicateReplicas(replicas, peers::view, () -> peers.cluster().hindrances().duplicates());
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, forgotten, duplicates,
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), peers.ports(), older, forgotten, duplicates,
                 clients.scripting().functions()::requireLoadable, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());

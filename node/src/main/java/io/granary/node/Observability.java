@@ -126,7 +126,7 @@ final class Observability {
                         clients.channels().of(server), clients.tracking(), base.faults(), scripts, storage.defrag()),
                 new ReplicationSection(
                         copies.replication(), copies.replicas(), copies.failover(), base.condition(),
-                        configuration.number("repl-backlog-size"), server >= 0),
+                        configuration.number("repl-backlog-size"), peers.ports(), server),
                 new CpuSection(),
                 SmallSections.modules(),
                 commands.calls(),

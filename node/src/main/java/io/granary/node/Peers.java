@@ -8,6 +8,7 @@ import io.granary.node.formation.ClusterFormation;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.network.PeerPorts;
 import io.granary.node.network.PeerProtection;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.network.SourceAddress;
@@ -30,6 +31,7 @@ final class Peers {
     private final ClusterFormation formation;
     private final SourceAddress source;
     private final NodeConnector nodes;
+    private final PeerPorts ports;
     private final PrimaryConnector connector;
     private final Agreement agreement;
 
@@ -53,6 +55,7 @@ final class Peers {
         source = new SourceAddress(configuration);
         source.watch(log);
         nodes = new NodeConnector(loops, source, surroundings.network(), base.tls(), configuration);
+        ports = new PeerPorts(this::view, nodes, configuration, clock, log, base.threads());
         connector = new PrimaryConnector(loops, clients.registry(), nodes, clock, configuration);
         formation = new ClusterFormation(cluster, () -> keyspace.size() != 0, nodes, configuration, clock, log, base.faults());
         agreement = new Agreement(
@@ -96,6 +99,10 @@ final class Peers {
     /** Connects to the client ports of other nodes. */
     NodeConnector nodes() {
         return nodes;
+    }
+
+    PeerPorts ports() {
+        return ports;
     }
 
     /** Connects to primaries. */

@@ -3,6 +3,7 @@ package io.granary.node;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.EventLoops;
+import io.granary.node.network.PeerPorts;
 import io.granary.node.replication.SyncRoom;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
@@ -71,6 +72,7 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
             every(SlotMigrations.PERIOD_MS, "moves of slots", node.moves().migrations()::tick);
             urgentWhile(node.moves().migrations()::isUrgent);
             every(SLOT_STATISTICS_PERIOD_MS, "the slots' statistics", node.slotStats()::look);
+            every(PeerPorts.PERIOD_MS, "the ports of other nodes", node.peers().ports()::tick);
         }
         node.features().forEach(feature -> feature.schedule(this));
     }

@@ -240,7 +240,7 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     public final void useStandaloneReplica(int number) {
         readOnly(true);
         useStandaloneServer(number);
-        guarded |= CommandFlag.WRITE.bit() | CommandFlag.PUBSUB.bit();
+        guarded |= CommandFlag.WRITE.bit();
     }
 
     /** Whether the client has come to {@code standalone-replica-port}. It never continues at another node. */
@@ -250,16 +250,10 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
 
     /**
      * Why a client of {@code standalone-replica-port} or its script may not run a command; else null. It must not write even with
-     * {@code replica-read-only no}, because this node may become the owner. Messages are not in the replication log.
+     * {@code replica-read-only no}, because this node may become the owner.
      */
     public final @Nullable CommandException refusalAtReplica(Command<?> command) {
-        if (!atStandaloneReplica()) {
-            return null;
-        }
-        if (command.is(CommandFlag.WRITE)) {
-            return Errors.READ_ONLY;
-        }
-        return command.is(CommandFlag.PUBSUB) ? Errors.err("a replica of a standalone server has no channels; use the master") : null;
+        return atStandaloneReplica() && command.is(CommandFlag.WRITE) ? Errors.READ_ONLY : null;
     }
 
     /** The flags of commands that need all checks, although the client is plain. */

@@ -189,6 +189,10 @@ public final class PeerLogins implements ProblemSource {
         try (NodeConnection connection = peer.dial().open()) {
             // without arguments it changes nothing, and the user of a replica has the right to it
             connection.order("REPLCONF");
+            if (standalonePorts.getAsInt() > 0 && !Login.of(configuration).name().equals(Users.DEFAULT)) {
+                // The user of a replica may lack the right to forward clients. This form only prepares the connection for one.
+                connection.order("CLUSTER", "STANDALONE", "3", "0", "-", "-");
+            }
             refusals.remove(peer.address());
         } catch (NodeConnection.Refusal refusal) {
             answered(peer, refusal);

@@ -97,7 +97,7 @@ public final class HotKeysCommands {
         if (session != null && session.isActive(call.nowMs())) {
             throw Errors.err("hotkey tracking session already in progress");
         }
-        HotKeys begun = new HotKeys(HotKeysOptions.of(call, view.get()), call.nowMs());
+        HotKeys begun = new HotKeys(HotKeysOptions.of(call, clusterOf(call)), call.nowMs());
         cpuAtStart = Machine.cpuTime();
         cpuAtEnd = null;
         session = begun;
@@ -138,7 +138,7 @@ public final class HotKeysCommands {
         field(reply, "tracking-active", current.isActive(call.nowMs()) ? 1 : 0);
         field(reply, "sample-ratio", options.ratio());
         reply.bulk("selected-slots");
-        slots(reply, options.slots());
+        slots(reply, options.slots(), clusterOf(call));
         totals(reply, current.time(), options, "sampled-commands-selected-slots-us", "all-commands-selected-slots-us",
                 "all-commands-all-slots-us");
         totals(reply, current.bytes(), options, "net-bytes-sampled-commands-selected-slots",
@@ -173,9 +173,13 @@ public final class HotKeysCommands {
         field(reply, all, totals.all());
     }
 
+    /** Null if the client sees a server without cluster mode. */
+    private @Nullable ClusterView clusterOf(NodeCall call) {
+        return call.caller().standalone() ? null : view.get();
+    }
+
     /** Each range is an array of one or two numbers. Without SLOTS these are all slots of this node. */
-    private void slots(ReplyWriter reply, @Nullable SlotSet selected) {
-        ClusterView now = view.get();
+    private static void slots(ReplyWriter reply, @Nullable SlotSet selected, @Nullable ClusterView now) {
         SlotSet shown = selected != null ? selected : now == null ? SlotSet.ALL : now.ownedBy(now.myself());
         List<SlotRange> ranges = shown.ranges();
         reply.array(ranges.size());

@@ -4,6 +4,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.info.InfoWriter.Part;
+import io.granary.node.network.PeerPorts;
 import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationIds;
@@ -13,6 +14,7 @@ import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /** {@code # Replication}: the primary of this node, its replicas, and the replication history. */
@@ -25,18 +27,20 @@ public final class ReplicationSection implements InfoSection {
     private final PlannedFailover failover;
     private final NodeCondition condition;
     private final LongSetting backlogBytes;
-    private final boolean standalone;
+    private final PeerPorts ports;
+    private final int server;
 
-    /** @param standalone whether clients of a standalone port read the section. They must not take the replicas for theirs */
+    /** @param server the standalone server that the section describes; -1 for the node */
     public ReplicationSection(
             Replication replication, Replicas replicas, PlannedFailover failover, NodeCondition condition, LongSetting backlogBytes,
-            boolean standalone) {
+            PeerPorts ports, int server) {
         this.replication = replication;
         this.replicas = replicas;
         this.failover = failover;
         this.condition = condition;
         this.backlogBytes = backlogBytes;
-        this.standalone = standalone;
+        this.ports = ports;
+        this.server = server;
     }
 
     @Override
@@ -46,7 +50,7 @@ public final class ReplicationSection implements InfoSection {
 
     @Override
     public void write(InfoWriter out) {
-        String site = standalone ? condition.otherSite() : null;
+        String site = server >= 0 ? condition.otherSite() : null;
         out.field("role", replication.isReplica() || site != null ? "slave" : "master");
         ReplicaFigures figures = ReplicaFigures.of(replication);
         if (figures != null) {
@@ -57,14 +61,21 @@ public final class ReplicationSection implements InfoSection {
             // as in the reply to ROLE
             out.field("master_host", site).field("master_port", 0);
         }
-        out.field("connected_slaves", standalone ? 0 : replicas.links().size());
+        // Redisson sends WAIT with a lock only for so many replicas
+        out.field("connected_slaves", replicas.links().size());
         if (replicas.goodMatters()) {
             out.field("min_slaves_good_slaves", replicas.good());
         }
         if (replicas.quorum().isActive()) {
             out.field("write_quorum_replicas", replicas.quorum().counted());
         }
-        replicas(out);
+        if (server < 0) {
+            replicas(out, "slave", ReplicaLink::port);
+        } else {
+            // clients read at the ports of the first list, and tools manage the nodes of the second
+            replicas(out, "slave", link -> ports.ofReplica(link.identity(), server));
+            replicas(out, "owner_copy", ReplicaLink::port);
+        }
         tooSlow(out);
         history(out);
         out.field("repl_buffer_limit", replicas.outputLimit().hard())
@@ -77,7 +88,7 @@ public final class ReplicationSection implements InfoSection {
     /** The fields that only a replica has, as genRedisInfoString in server.c of Redis 7.4. */
     private void ofReplica(InfoWriter out, ReplicaFigures figures) {
         out.field("master_host", figures.primaryHost())
-                .field("master_port", standalone ? 0 : figures.primaryPort())
+                .field("master_port", server >= 0 ? ports.ofPrimary(server) : figures.primaryPort())
                 .field("master_link_status", figures.linkUp() ? "up" : "down")
                 .field("master_last_io_seconds_ago", figures.silentSeconds())
                 .field("master_sync_in_progress", figures.sync() != null)
@@ -108,10 +119,10 @@ public final class ReplicationSection implements InfoSection {
                 .field("master_sync_last_io_seconds_ago", sync.silentSeconds());
     }
 
-    private void replicas(InfoWriter out) {
+    private void replicas(InfoWriter out, String name, ToIntFunction<ReplicaLink> port) {
         int index = 0;
         for (ReplicaLink link : replicas.links()) {
-            out.parts((standalone ? "owner_copy" : "slave") + index++, Part.of("ip", link.address()), Part.of("port", link.port()),
+            out.parts(name + index++, Part.of("ip", link.address()), Part.of("port", port.applyAsInt(link)),
                     Part.of("state", link.phase().text()), Part.of("offset", link.ackedOffset()),
                     Part.of("lag", link.lagSeconds()));
         }

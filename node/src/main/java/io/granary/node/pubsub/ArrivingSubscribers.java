@@ -57,8 +57,12 @@ final class ArrivingSubscribers {
         latestMs = nowMs;
     }
 
-    /** Lets a message wait that has no receiver now. Returns false if no subscriber is expected. */
-    boolean await(ClientSession publisher, Message message, long nowMs) {
+    /**
+     * Lets a message wait that has no receiver now. Returns false if no subscriber is expected.
+     *
+     * @param replicated whether the replicas get the message at once
+     */
+    boolean await(ClientSession publisher, Message message, boolean replicated, long nowMs) {
         // The message is published together with the reply, and this client gets none. So its waits would never count as vain either.
         if (publisher.replyMode() != ReplyMode.ON) {
             return false;
@@ -70,7 +74,7 @@ final class ArrivingSubscribers {
             waitedInVainMs = nowMs;
             return false;
         }
-        Publication publication = new Publication(publisher, message);
+        Publication publication = new Publication(publisher, message, replicated);
         waiting.add(publication);
         publication.client = publisher.suspension().block(Math.max(WAIT_MS_MIN, WAIT_MS_MAX >> inVain), publication);
         return true;
@@ -92,11 +96,13 @@ final class ArrivingSubscribers {
 
         private final ClientSession publisher;
         private final Message message;
+        private final boolean replicated;
         private @Nullable BlockedClient client;
 
-        Publication(ClientSession publisher, Message message) {
+        Publication(ClientSession publisher, Message message, boolean replicated) {
             this.publisher = publisher;
             this.message = message;
+            this.replicated = replicated;
         }
 
         void publish(ReplyWriter reply) {
@@ -117,7 +123,11 @@ final class ArrivingSubscribers {
         }
 
         @Override
-        public byte[] withdraw() {
+        public byte @Nullable [] withdraw() {
+            if (replicated) {
+                // the next owner would send the message to the replicas again
+                return null;
+            }
             String word = message.kind() == TopicKind.SHARD_CHANNEL ? "SPUBLISH" : "PUBLISH";
             waiting.remove(this);
             return RequestEncoder.encode(word.getBytes(StandardCharsets.US_ASCII), message.channel().bytes(), message.copied());

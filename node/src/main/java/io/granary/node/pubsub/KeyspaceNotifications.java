@@ -70,7 +70,7 @@ public final class KeyspaceNotifications implements KeyEventListener {
     @Override
     public void happened(SlotStore store, MemorySegment key, long offset, int length, @Nullable String event) {
         int wanted = classes;
-        if (event == null || !publishes(wanted, event, length)) {
+        if (event == null || !publishes(wanted, store, event, length)) {
             return;
         }
         byte[] name = new byte[length];
@@ -94,14 +94,19 @@ public final class KeyspaceNotifications implements KeyEventListener {
     }
 
     /** @param length of the key. A longer one could fill the heap */
-    private boolean publishes(int wanted, String event, int length) {
-        return length <= Request.COPY_BYTES_MAX && (wanted & EventClass.bit(event)) != 0 && !(forwarding.isOn() && replica.getAsBoolean());
+    private boolean publishes(int wanted, SlotStore store, String event, int length) {
+        return length <= Request.COPY_BYTES_MAX && (wanted & EventClass.bit(event)) != 0 && !comesFromPrimary(store);
+    }
+
+    /** Whether the bus brings the events of these keys to this node. It carries none of a standalone server. */
+    private boolean comesFromPrimary(SlotStore store) {
+        return forwarding.isOn() && replica.getAsBoolean() && keyspace.numbers().standaloneServer(store.database()) < 0;
     }
 
     @Override
     public void fieldsChanged(SlotStore store, MemorySegment key, long offset, int length, String event, List<byte[]> fields) {
         int wanted = classes;
-        if (!FieldNotifications.wanted(wanted) || !publishes(wanted, event, length)) {
+        if (!FieldNotifications.wanted(wanted) || !publishes(wanted, store, event, length)) {
             return;
         }
         byte[] name = new byte[length];

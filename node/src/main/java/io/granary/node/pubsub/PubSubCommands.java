@@ -11,21 +11,26 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.ChannelUse;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** SUBSCRIBE, UNSUBSCRIBE and PUBLISH in all their forms. */
 public final class PubSubCommands {
 
     private final ServedChannels channels;
+    private final BooleanSupplier replicasServeClients;
 
-    public PubSubCommands(ServedChannels channels) {
+    /** @param replicasServeClients whether the replicas of a standalone server may have subscribers */
+    public PubSubCommands(ServedChannels channels, BooleanSupplier replicasServeClients) {
         this.channels = channels;
+        this.replicasServeClients = replicasServeClients;
     }
 
     public List<Command<NodeCall>> table() {
@@ -128,21 +133,33 @@ public final class PubSubCommands {
                 call.reply(), PushText.answer(word, name, subscriber.count(kind), call.session().resp3()));
     }
 
+    /** Whether a message goes into the replication log. Messages of the cluster use the bus instead. */
+    private boolean isReplicated(NodeCall call, int server) {
+        if (server < 0) {
+            return !call.keyspace().clustered();
+        }
+        // an older replica would deliver the message to the subscribers of the cluster
+        return replicasServeClients.getAsBoolean() && call.allows(FeatureLevel.RELEASE_9);
+    }
+
     private void publish(NodeCall call, TopicKind kind) {
-        PubSub pubsub = channels.of(call.caller());
+        // in the replication log, only the selected database names the server
+        int server = call.keyspace().numbers().standaloneServer(call.database());
+        boolean replicated = isReplicated(call, server);
+        if (replicated) {
+            call.repeat();
+        }
+        PubSub pubsub = channels.of(server);
         int receivers = pubsub.publish(kind, call.request(), 1, 2, call.caller());
-        if (receivers == 0 && call.caller().standalone() && !call.inTransaction()) {
+        if (receivers == 0 && call.caller().standalone() && !call.inTransaction() && !call.session().atStandaloneReplica()) {
             Message message = Message.of(kind, new ChannelName(call.request().toBytes(1)), call.request(), 2, call.caller().allocator());
-            boolean waits = pubsub.arriving().await(call.session(), message, call.nowMs());
+            boolean waits = pubsub.arriving().await(call.session(), message, replicated, call.nowMs());
             message.release();
             if (waits) {
                 return;
             }
         }
         call.reply().integer(receivers);
-        if (!call.keyspace().clustered()) {
-            call.repeat();
-        }
         if (!call.caller().trusted()) {
             pubsub.slowDown(call.session());
         }

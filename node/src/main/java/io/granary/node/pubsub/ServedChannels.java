@@ -4,8 +4,8 @@ import io.granary.node.client.Caller;
 import java.util.List;
 
 /**
- * The channels of all servers that a node in a cluster may have. The channels of a standalone server exist only on the node
- * that serves it, so PUBLISH and NUMSUB count all of its subscribers.
+ * The channels of all servers that a node in a cluster may have. Messages of a standalone server do not use the bus.
+ * As without a cluster, they reach its replicas in the replication log.
  *
  * @param own the channels of the node, or of the cluster to which it belongs
  * @param standalone the channels of each standalone server inside the cluster

@@ -206,8 +206,10 @@ final class Import implements StreamSource {
                     + "'. Repeat the move, or upgrade the replica");
             return false;
         }
+        // The changes of a standalone server include its messages. They have no subscribers here yet.
+        boolean message = command.is(CommandFlag.PUBSUB) && command.is(CommandFlag.MAY_REPLICATE);
         return slot >= 0
-                ? command.is(CommandFlag.WRITE) && job.slots().contains(slot)
+                ? (command.is(CommandFlag.WRITE) || message) && job.slots().contains(slot)
                 : ADMITTED.contains(command.name());
     }
 

@@ -84,7 +84,7 @@ final class DepartureOrder {
     }
 
     private boolean isSubscriber(ClientSession session) {
-        return session.standaloneServer() == server && session.subscribed() && !session.closing();
+        return session.standaloneServer() == server && !session.atStandaloneReplica() && session.subscribed() && !session.closing();
     }
 
     /** The digest of the scripts that have left for the next owner; null if the client that leaves now has to take them with it. */

@@ -73,15 +73,27 @@ class StandalonePortTest {
     }
 
     @Test
-    void theServerNamesNoReplicaThatClientsWouldRead() {
+    void theServerListsItsReplicasButNotTheirDataPorts() {
         try (EmbeddedCluster shard = EmbeddedCluster.startWithReplicas(1, 1); Connection node = Connection.raw(shard.node(0).port())) {
             int port = StandalonePorts.open(shard.node(0));
             await().until(() -> node.ask("ROLE").items().get(2).items().size() == 1);
             try (Connection client = Connection.raw(port)) {
-                assertThat(client.ask("ROLE").items().get(2).items()).isEmpty();
-                assertThat(client.ask("INFO").text()).contains("connected_slaves:0", "tcp_port:" + port).doesNotContain("slave0");
+                assertThat(client.ask("ROLE").items().get(2).items()).map(replica -> replica.items().get(1).text()).containsExactly("0");
+                assertThat(client.ask("INFO").text()).contains("connected_slaves:1", "tcp_port:" + port, "slave0:ip=127.0.0.1,port=0,",
+                        "owner_copy0:ip=127.0.0.1,port=" + shard.node(1).port());
             }
             assertThat(node.ask("INFO").text()).contains("connected_slaves:1", "port=" + shard.node(1).port());
+        }
+    }
+
+    @Test
+    void hotKeysKnowsNoSlots() {
+        try (Connection client = Connection.raw(elsewhere)) {
+            assertThat(client.cli("HOTKEYS", "START", "METRICS", "1", "CPU", "SLOTS", "1", "0"))
+                    .isEqualTo("(error) ERR SLOTS parameter cannot be used in non-cluster mode");
+            assertThat(client.cli("HOTKEYS", "START", "METRICS", "1", "CPU")).isEqualTo("OK");
+            assertThat(client.cli("HOTKEYS", "STOP")).isEqualTo("OK");
+            assertThat(client.cli("HOTKEYS", "GET")).containsSubsequence("selected-slots", "(integer) 0", "(integer) 16383");
         }
     }
 

@@ -35,7 +35,16 @@ record Outlook(
         return view.ok() || view.voters().isMajority(view::reaches);
     }
 
-    /** Whether it would still do so after the failure of an owner, which takes its own vote with it. */
+    /**
+     * Whether clients may believe this node. Without a quorum, it serves no server itself, and would not learn of a failover. It then
+     * answers only for owners that the other voters cannot replace, so that clients still find their replicas.
+     */
+    boolean isReliable() {
+        return hasQuorum() || owners.values().stream()
+                .noneMatch(owner -> owner.is(NodeFlag.MYSELF) || view.voters().isMajority(voter -> !voter.equals(owner.id())));
+    }
+
+    /** Whether this node would still have a quorum after the failure of an owner, which takes its own vote with it. */
     boolean hasQuorumWithout(NodeView owner) {
         return view.voters().isMajority(voter -> !voter.equals(owner.id()) && view.reaches(voter));
     }
@@ -46,7 +55,7 @@ record Outlook(
                 && (isSilent(owner) || !unsynced.contains(replica.id())));
     }
 
-    /** Sentinel's {@code s_down}. A node without a quorum cannot know whether the other nodes have replaced the owner. */
+    /** Sentinel's {@code s_down}. No owner serves without a quorum. */
     boolean isDown(Place server) {
         return isSilent(server.node()) || !hasQuorum();
     }

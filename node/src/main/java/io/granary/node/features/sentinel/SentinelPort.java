@@ -20,6 +20,7 @@ import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.network.PeerPorts;
 import io.granary.node.network.ProtectedMode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.RefusedAddress;
@@ -76,13 +77,14 @@ public final class SentinelPort implements NodeFeature {
      * @param inSync whether this node is a replica that applies the log of its primary
      */
     public record Services(
-            Supplier<@Nullable ClusterView> view, NodeConnector nodes, Endpoints endpoints, ClientRegistry registry, NodeTls tls,
-            BooleanSupplier outdated, BooleanSupplier inactiveSite, BooleanSupplier inSync, Clock clock, NodeLog log, Faults faults) {}
+            Supplier<@Nullable ClusterView> view, NodeConnector nodes, PeerPorts ports, Endpoints endpoints, ClientRegistry registry,
+            NodeTls tls, BooleanSupplier outdated, BooleanSupplier inactiveSite, BooleanSupplier inSync, Clock clock, NodeLog log,
+            Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
         this.configuration = configuration;
-        directory = new PortDirectory(node.nodes(), node.inSync(), configuration, node.clock(), node.log(), node.faults().threads());
+        directory = new PortDirectory(node.ports(), node.nodes(), node.inSync(), configuration);
         failovers = new Failovers(node.nodes(), node.clock(), node.log(), node.faults().threads());
         protectedMode = new ProtectedMode(configuration, node.registry().users());
         ChangeListener listenAnew = this::listenAnew;
@@ -105,13 +107,13 @@ public final class SentinelPort implements NodeFeature {
         if (!call.keyspace().clustered() || call.session().standalone()) {
             throw Errors.err("This instance has cluster support disabled");
         }
-        directory.tell(call.reply());
+        node.ports().tell(call.reply(), node.inSync().getAsBoolean());
     }
 
     @Override
     public void report(ProblemReport report) {
         if (listening) {
-            directory.report(report);
+            node.ports().report(report);
         }
     }
 
@@ -202,8 +204,8 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private void accept(SocketChannel client, boolean secured, Users users) {
-        // A node that starts has an old view and old passwords, and a node outside of a cluster or at a standby has no server to
-        // offer. Lettuce and Predis believe the first Sentinel that answers, and ask the next one only if the connection ends.
+        // A node that starts or is partitioned has an old view, and a node outside of a cluster or at a standby has no server to offer.
+        // Most clients believe the first Sentinel that answers, and ask the next one only if the connection is closed.
         if (!serving || node.outdated().getAsBoolean() || !offersServer(catchUp()) || secured && node.tls().certificates() == null
                 || !node.registry().opened(0)) {
             client.close();
@@ -245,7 +247,7 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private boolean offersServer(Outlook now) {
-        return !now.servers().isEmpty() && !node.inactiveSite().getAsBoolean();
+        return !now.servers().isEmpty() && now.isReliable() && !node.inactiveSite().getAsBoolean();
     }
 
     private ClusterView view() {

@@ -101,7 +101,7 @@ final class SentinelReplies {
             case "sentinels" -> {
                 reply.array(now.sentinels().size());
                 now.sentinels().forEach(other -> instance(
-                        other.node().id().hex(), other, Outlook.isSilent(other.node()) ? "s_down,sentinel" : "sentinel", reply,
+                        other.node().id().hex(), other, flags(other, "sentinel"), reply,
                         "last-hello-message", silentMs(other), "voted-leader", "?", "voted-leader-epoch", 0));
             }
             default -> {
@@ -114,11 +114,16 @@ final class SentinelReplies {
     private void replica(Place place, Place server, Outlook now, ReplyWriter reply) {
         boolean inSync = !now.unsynced().contains(place.node().id());
         instance(
-                Announcements.replicaName(address(place)), place, Outlook.isSilent(place.node()) ? "s_down,slave" : "slave", reply,
+                Announcements.replicaName(address(place)), place, flags(place, "slave"), reply,
                 "info-refresh", silentMs(place), "role-reported", "slave", "role-reported-time", silentMs(place),
                 "master-link-down-time", inSync ? 0 : silentMs(server), "master-link-status", inSync ? "ok" : "err",
                 "master-host", host(server), "master-port", server.port(secured), "slave-priority", place.node().priority(),
                 "slave-repl-offset", place.node().offset(), "replica-announced", 1);
+    }
+
+    /** ioredis skips only a Sentinel that is {@code disconnected}, and some versions of redis-client only such a replica. */
+    private static String flags(Place place, String role) {
+        return Outlook.isSilent(place.node()) ? "s_down," + role + ",disconnected" : role;
     }
 
     /** The voters of the cluster count, whether they answer as Sentinels or not. */

@@ -13,6 +13,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
+import io.granary.node.network.PeerPorts;
 import io.granary.node.network.PeerProtection;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
@@ -44,6 +45,7 @@ public final class ReplicaCommands {
     private final Replicas replicas;
     private final Replication replication;
     private final PeerProtection protection;
+    private final PeerPorts ports;
     private final OlderReplicas older;
     private final ForgottenReplicas forgotten;
     private final DuplicateReplicas duplicates;
@@ -58,11 +60,12 @@ public final class ReplicaCommands {
      * @param librariesCheck refuses a replica with this level if it cannot load the functions of this node
      */
     public ReplicaCommands(
-            Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, ForgottenReplicas forgotten,
-            DuplicateReplicas duplicates, Consumer<FeatureLevel> librariesCheck, NodeLog log) {
+            Replicas replicas, Replication replication, PeerProtection protection, PeerPorts ports, OlderReplicas older,
+            ForgottenReplicas forgotten, DuplicateReplicas duplicates, Consumer<FeatureLevel> librariesCheck, NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
+        this.ports = ports;
         this.older = older;
         this.forgotten = forgotten;
         this.duplicates = duplicates;
@@ -214,8 +217,8 @@ public final class ReplicaCommands {
         if (call.argc() % 2 == 0) {
             throw Errors.SYNTAX;
         }
-        if (call.argc() == 3 && call.is(1, "GET") && call.is(2, "NODE-ID")) {
-            identify(call);
+        if (call.argc() == 3 && call.is(1, "GET") && (call.is(2, "NODE-ID") || call.is(2, "PORTS"))) {
+            describeNode(call);
             return;
         }
         ReplicaCapabilities terms = terms(call.session().channel());
@@ -243,13 +246,17 @@ public final class ReplicaCommands {
         call.reply().ok();
     }
 
-    /** Answers the {@link io.granary.node.network.Identification} of another node. */
-    private void identify(NodeCall call) {
+    /** Answers the {@link io.granary.node.network.Identification} or the {@link PeerPorts} of another node. */
+    private void describeNode(NodeCall call) {
         String id = replication.nodeId();
         if (id.isEmpty() || call.session().standalone()) {
             throw Errors.err("This instance has cluster support disabled");
         }
-        call.reply().bulk(id);
+        if (call.is(2, "PORTS")) {
+            ports.tell(call.reply(), replication.state().connected());
+        } else {
+            call.reply().bulk(id);
+        }
     }
 
     private static String address(NodeCall call, int argument) {
@@ -303,9 +310,9 @@ public final class ReplicaCommands {
     private void role(NodeCall call) {
         ReplyWriter reply = call.reply();
         ReplicationState state = replication.state();
+        int server = call.caller().standaloneServer();
         if (state.isReplica()) {
-            // at the port of the cluster, the client of a standalone server would find other keys
-            int port = call.caller().standalone() ? 0 : state.port();
+            int port = server < 0 ? state.port() : ports.ofPrimary(server);
             roleOfReplica(reply, state.host(), port, state.phase().word(), state.connected() ? replication.offset() : -1);
             return;
         }
@@ -315,9 +322,7 @@ public final class ReplicaCommands {
             roleOfReplica(reply, site, 0, "connect", -1);
             return;
         }
-        // the clients of a standalone server would find other keys at these ports
-        List<ReplicaLink> online = call.caller().standalone() ? List.of()
-                : replicas.links().stream().filter(ReplicaLink::isOnline).toList();
+        List<ReplicaLink> online = replicas.links().stream().filter(ReplicaLink::isOnline).toList();
         reply.array(3);
         reply.bulk("master");
         reply.integer(replicas.history().offset());
@@ -325,7 +330,7 @@ public final class ReplicaCommands {
         for (ReplicaLink link : online) {
             reply.array(3);
             reply.bulk(link.address());
-            reply.bulk(Integer.toString(link.port()));
+            reply.bulk(Integer.toString(server < 0 ? link.port() : ports.ofReplica(link.identity(), server)));
             reply.bulk(Long.toString(link.ackedOffset()));
         }
     }

@@ -50,8 +50,6 @@ class ReplicaReadsTest {
                     assertThat(reader.cli("DEL", "a")).contains("READONLY");
                     assertThat(reader.cli("EXEC")).contains("EXECABORT");
                 }
-                assertThat(reader.cli("SUBSCRIBE", "news")).contains("has no channels");
-                assertThat(reader.cli("EVAL", "return redis.call('PUBLISH', 'news', 'x')", "0")).contains("has no channels");
                 assertThat(reader.cli("REPLICAOF", "NO", "ONE")).contains("the whole node");
 
                 cluster.node(0).stop();
@@ -81,6 +79,7 @@ class ReplicaReadsTest {
                         assertThat(replicas(each)).containsOnlyOnce("runid").contains("127.0.0.1:" + port, "\"ok\"")));
                 try (Connection reader = Connection.raw(port)) {
                     assertThat(reader.cli("GET", "key")).contains("value");
+                    awaitEachOther(sentinels.standalone().get(changes.owner()), port);
                     change.run();
                     assertThat(reader.rest()).isEmpty();
                 }
@@ -100,8 +99,29 @@ class ReplicaReadsTest {
                 assertThat(cli(sentinel, "INFO")).contains("slaves=1");
                 replica.stop();
                 assertThat(subscriber.reply()).contains("+sdown", event);
-                assertThat(replicas(sentinel)).contains("s_down,slave");
+                assertThat(replicas(sentinel)).contains("s_down,slave,disconnected");
             }
+        }
+    }
+
+    private static void awaitEachOther(int primary, int replica) {
+        await().untilAsserted(() -> {
+            assertThat(cli(primary, "INFO")).contains("connected_slaves:1", "slave0:ip=127.0.0.1,port=" + replica + ",state=online");
+            assertThat(cli(primary, "ROLE")).containsSubsequence("master", "127.0.0.1", "\"" + replica + "\"");
+            assertThat(cli(replica, "INFO")).contains("master_port:" + primary);
+            assertThat(cli(replica, "ROLE")).containsSubsequence("slave", "127.0.0.1", "(integer) " + primary, "connected");
+        });
+    }
+
+    @Simulated
+    void readersFindTheReplicaOfAPrimaryThatCannotBeReplaced() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, "--cluster-node-timeout", "1000")) {
+            int port = Sentinels.openForReads(cluster).get(cluster.node(1));
+            int sentinel = Sentinels.open(cluster).ports().get(cluster.node(1));
+            cluster.node(0).stop();
+            await().until(() -> !cluster.node(1).view().ok());
+            assertThat(cli(sentinel, "SENTINEL", "PRIMARY", "mymaster")).contains("s_down");
+            assertThat(replicas(sentinel)).contains("127.0.0.1:" + port);
         }
     }
 

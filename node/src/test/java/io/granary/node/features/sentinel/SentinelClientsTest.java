@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.standalone.ClientProgram;
 import io.granary.node.standalone.OwnerChanges;
+import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.NewerServer;
 import io.granary.slots.kit.RedisServer;
@@ -59,7 +60,7 @@ class SentinelClientsTest {
     /** A field whose value depends on the server or on the time, up to the bracket before the value. */
     private static final Pattern VARYING = Pattern.compile(
             "(\"(?:runid|flags|(?:last|link|info|down|config|failover)-[a-z-]+|role-reported-time|version|id"
-                    + "|master-port|slave-repl-offset)\"], [\\w=]+\\[)[^]]*");
+                    + "|slave-repl-offset)\"], [\\w=]+\\[)[^]]*");
 
     /** The first Sentinel of each client is a node that has not joined. The second one is never the owner, and so never silent. */
     @Test
@@ -170,6 +171,24 @@ class SentinelClientsTest {
         }
     }
 
+    /** Without a Sentinel, Lettuce takes the addresses of the primary and its replicas from INFO. */
+    @Test
+    void lettuceDiscoversTheNodesThatServeClients() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2); RedisClient client = RedisClient.create()) {
+            int primary = StandalonePorts.open(cluster.node(0));
+            int replica = StandalonePorts.open(cluster.node(1), "standalone-replica-port");
+            StandalonePorts.open(cluster.node(0), "standalone-replica-port");
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(replies(primary, "INFO") + replies(replica, "INFO"))
+                    .contains("port=" + replica + ",state=online", "port=0,state=online", "master_port:" + primary));
+            try (var lettuce = MasterReplica.connect(client, StringCodec.UTF8, RedisURI.create("127.0.0.1", replica))) {
+                lettuce.setReadFrom(ReadFrom.REPLICA);
+                assertThat(lettuce.sync().set("key", "value")).isEqualTo("OK");
+                await().atMost(TIMEOUT).until(() -> lettuce.sync().strlen("key") == "value".length());
+                assertThat(replies(cluster.node(1).port(), "INFO commandstats")).contains("cmdstat_strlen");
+            }
+        }
+    }
+
     private static ClientProgram ioredis(String script, String ports) throws IOException {
         return new ClientProgram(
                 Programs.find("node").toString(), script, Programs.installed("ioredis/node_modules/ioredis").toString(), ports);
@@ -214,6 +233,7 @@ class SentinelClientsTest {
             int replica = Sentinels.openForReads(cluster).get(cluster.node(1));
             Sentinels sentinels = Sentinels.open(cluster);
             int ours = sentinels.ports().get(cluster.node(1));
+            await().until(() -> replies(replica, "INFO").contains("master_port:" + sentinels.standalone().get(cluster.node(0))));
             int theirs = NodePorts.next();
             Path configuration = Files.writeString(folder.resolve("sentinel.conf"), String.join("\n",
                     "bind 127.0.0.1", "port " + theirs, "dir " + folder,

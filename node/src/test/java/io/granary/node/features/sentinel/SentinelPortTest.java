@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.Cuts;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
@@ -21,6 +22,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -82,7 +84,7 @@ class SentinelPortTest {
                     assertThat(others).containsSequence("port", other.toString(), "runid", node.id().hex(), "flags", "sentinel");
                 }
             });
-            assertThat(others).containsOnlyOnce("s_down,sentinel");
+            assertThat(others).containsOnlyOnce("s_down,sentinel,disconnected");
             assertThat(others).doesNotContain(cluster.node(2).id().hex());
         }
     }
@@ -145,12 +147,35 @@ class SentinelPortTest {
                 cluster.node(0).resume();
                 assertThat(eventsUntil(subscriber, "-odown")).endsWith("-sdown " + master, "-odown " + master);
             }
+        }
+    }
 
-            cluster.node(1).pause();
-            cluster.node(2).pause();
-            int alone = sentinels.ports().get(cluster.node(0));
-            await().until(() -> ask(alone, QUORUM).getFirst().startsWith("NOQUORUM 1 usable Sentinels. Not enough"));
-            assertThat(ask(alone, "SENTINEL", "PRIMARY", "mymaster")).containsSequence("flags", "s_down,master");
+    @Simulated
+    @Tag("system")
+    void aPartitionedNodeSendsItsClientsToTheNextSentinel() {
+        Cuts cuts = new Cuts();
+        try (EmbeddedCluster cluster = cuts.start("--cluster-node-timeout", "1000")) {
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            EmbeddedNode old = changes.owner();
+            EmbeddedNode successor = changes.syncedReplica();
+            awaitOwner(sentinels, old);
+            int port = sentinels.ports().get(old);
+            for (String role : List.of("primary", "replica")) {
+                try (Connection subscriber = Connection.raw(port)) {
+                    subscriber.cli("SUBSCRIBE", "+switch-master");
+                    cuts.isolate(old);
+                    assertThat(subscriber.rest()).as(role).isEmpty();
+                }
+                await().until(() -> successor.view().isMine(0));
+                try (Connection late = Connection.raw(port)) {
+                    assertThat(late.rest()).as(role).isEmpty();
+                }
+                cuts.heal();
+                assertThat(await().pollInterval(Duration.ofMillis(1)).ignoreExceptions().until(() -> ask(port, ADDRESS), _ -> true))
+                        .as("the first answer of the %s", role).endsWith(sentinels.standalone().get(successor).toString());
+                await().until(() -> old.isInSync() && old.view().ok());
+            }
         }
     }
 
@@ -283,25 +308,54 @@ class SentinelPortTest {
     }
 
     @Simulated
-    void nodesLearnTheirPortsWithEitherOfTwoCommands() {
+    void nodesLearnTheirPortsWithAnyOfThreeCommands() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(4)) {
             Map<EmbeddedNode, Integer> standalone = new HashMap<>();
             cluster.nodes().forEach(node -> standalone.put(node, StandalonePorts.open(node)));
             int withoutConfig = StandalonePorts.open(cluster.node(1), "sentinel-port");
             int onlyConfig = StandalonePorts.open(cluster.node(2), "sentinel-port");
-            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-config", "-cluster|ports");
-            ask(cluster.node(1).port(), "ACL", "SETUSER", "default", "-config");
-            ask(cluster.node(2).port(), "ACL", "SETUSER", "default", "-cluster|ports");
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-replconf", "-config", "-cluster|ports");
+            ask(cluster.node(1).port(), "ACL", "SETUSER", "default", "-replconf", "-config");
+            ask(cluster.node(2).port(), "ACL", "SETUSER", "default", "-replconf", "-cluster|ports");
             EmbeddedNode asking = cluster.node(3);
             int port = StandalonePorts.open(asking, "sentinel-port");
-            await().untilAsserted(() -> assertThat(ask(port, "SENTINEL", "SENTINELS", "mymaster"))
-                    .contains(Integer.toString(withoutConfig), Integer.toString(onlyConfig)));
-
             await().until(() -> ask(asking.port(), "PROBLEMS").contains("sentinel-ports"));
-            assertThat(ask(port, ADDRESS)).as("the node stands in for the owner").endsWith(standalone.get(asking).toString());
-            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "+cluster|ports");
-            await().until(() -> ask(port, ADDRESS).getLast().equals(standalone.get(cluster.node(0)).toString()));
-            assertThat(ask(asking.port(), "PROBLEMS")).doesNotContain("sentinel-ports");
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.rest()).as("a node that the owner rejects names no primary").isEmpty();
+            }
+
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "+replconf", "+config|set");
+            await().until(() -> !ask(asking.port(), "PROBLEMS").contains("sentinel-ports"));
+            assertThat(ask(port, ADDRESS)).endsWith(standalone.get(cluster.node(0)).toString());
+            assertThat(ask(port, "SENTINEL", "SENTINELS", "mymaster"))
+                    .contains(Integer.toString(withoutConfig), Integer.toString(onlyConfig));
+
+            set(cluster.node(0), "standalone-port", "0");
+            await().alias("the node stands in for an owner without a port")
+                    .until(() -> ask(port, ADDRESS).contains(standalone.get(asking).toString()));
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void theReplicationUserOfRedisIsEnoughToNameTheOwner() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+            cluster.nodes().forEach(node -> ask(node.port(), "ACL", "SETUSER", "copier", "on", ">secret", "+psync", "+replconf", "+ping"));
+            cluster.nodes().forEach(node -> ask(node.port(), "CONFIG", "SET", "masteruser", "copier", "masterauth", "secret"));
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            awaitOwner(sentinels, changes.owner());
+            changes.kill();
+            awaitOwner(sentinels, changes.owner());
+            assertThat(ask(sentinels.standalone().get(changes.owner()), "SET", "key", "value")).containsExactly("OK");
+
+            EmbeddedNode forwarding = cluster.node(2);
+            await().untilAsserted(() -> assertThat(ask(forwarding.port(), "PROBLEMS")).contains("node-login")
+                    .anyMatch(cause -> cause.contains("'cluster|standalone'")));
+            cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+                    .forEach(node -> ask(node.port(), "ACL", "SETUSER", "copier", "+cluster|standalone"));
+            await().until(() -> !ask(forwarding.port(), "PROBLEMS").contains("node-login"));
+            assertThat(ask(sentinels.standalone().get(forwarding), "GET", "key")).containsExactly("value");
         }
     }
 

@@ -205,6 +205,22 @@ class OlderReplicasTest {
         }
     }
 
+    /** It would deliver them to the subscribers of the cluster. */
+    @Test
+    void itGetsNoMessagesOfTheStandaloneServer() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); TestReplica replica = TestReplica.to(cluster.node(0).port()).introduced();
+                Connection client = Connection.raw(StandalonePorts.open(cluster.node(0)))) {
+            StandalonePorts.open(cluster.node(0), "standalone-replica-port");
+            replica.ask("REPLCONF", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_8.number());
+            assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
+            replica.snapshot();
+            replica.say("REPLCONF", "ACK", "0");
+            assertThat(client.cli("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
+            client.cli("SET", "k", "the end");
+            assertThat(replica.until("the end")).contains("SET").doesNotContain("PUBLISH");
+        }
+    }
+
     /** Clients that reach the owner of the slot directly need no other node, which would ask for the level of the replicas. */
     @Test
     void writesToTheStandaloneServerAreRefusedWhileItIsConnected() {

@@ -290,7 +290,8 @@ public final class UpstreamServers implements AutoCloseable {
 
     /** The replicas that INFO of a server lists. */
     public static List<Server> replicas(Map<String, String> facts) {
-        return facts.entrySet().stream().filter(fact -> fact.getKey().matches("(slave|owner_copy)\\d+"))
+        String name = facts.containsKey("owner_copy0") ? "owner_copy" : "slave";
+        return facts.entrySet().stream().filter(fact -> fact.getKey().matches(name + "\\d+"))
                 .map(fact -> Server.of(field(fact.getValue(), "ip"), field(fact.getValue(), "port"))).filter(Objects::nonNull).toList();
     }
 
