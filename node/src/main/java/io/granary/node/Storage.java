@@ -88,6 +88,11 @@ record Storage(
         budget.ledger().count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
                 - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.ledger().bytes(MemoryPart.SNAPSHOT));
         budget.ledger().count(MemoryPart.LOG, history::memoryBytes);
+        // indexes may enter the reserve, so that buffers give way to them
+        memory.fixedRoom(() -> {
+            long room = budget.roomBytes();
+            return room == Long.MAX_VALUE ? room : room + budget.limit().keptBytes();
+        });
     }
 
     /**

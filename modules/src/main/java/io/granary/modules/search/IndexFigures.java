@@ -74,7 +74,7 @@ record IndexFigures(long documents, long end, long words, long bytes, long curso
         for (int i = 0; i < Math.min(failures.size(), other.failures.size()); i++) {
             Latest mine = failures.get(i);
             Latest theirs = other.failures.get(i);
-            Latest shown = mine.count() > 0 ? mine : theirs;
+            Latest shown = mine.count() > 0 && !theirs.isOutOfMemory() ? mine : theirs;
             all.add(new Latest(mine.count() + theirs.count(), shown.error(), shown.key()));
         }
         return new IndexFigures(

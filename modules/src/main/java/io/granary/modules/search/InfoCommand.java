@@ -201,7 +201,7 @@ public final class InfoCommand {
         }
         integer("hash_indexing_failures", figures.failures().getFirst().count());
         decimal("total_indexing_time", 0);
-        integer("indexing", figures.scannedShare() < 1 ? 1 : 0);
+        integer("indexing", figures.scannedShare() < 1 && !figures.failures().getFirst().isOutOfMemory() ? 1 : 0);
         decimal("percent_indexed", figures.scannedShare());
         integer("number_of_uses", 1);
         integer("cleaning", 0);
@@ -228,7 +228,7 @@ public final class InfoCommand {
         reply.map(4);
         errors(figures.failures().getFirst());
         reply.status("background indexing status");
-        reply.status("OK");
+        reply.status(figures.failures().getFirst().isOutOfMemory() ? "OOM failure" : "OK");
         name("field statistics");
         reply.array(definition.fields().size());
         for (int i = 0; i < definition.fields().size(); i++) {

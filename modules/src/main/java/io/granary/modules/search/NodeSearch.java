@@ -56,6 +56,9 @@ public final class NodeSearch {
                 return true;
             }
             index.use(call.nowMs());
+            if (!call.request().is(0, "FT.INFO")) {
+                index.requireDocuments();
+            }
             if (statistics.equals(ASKED)) {
                 ClusterStatistics.write(call, index, slots);
             } else if (statistics.startsWith(ASKED)) {
@@ -83,6 +86,7 @@ public final class NodeSearch {
             if (index == null) {
                 throw new CommandException(UNKNOWN);
             }
+            index.requireDocuments();
             DocumentSet found = index.within(slots);
             for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
                 visitor.accept(index.key(document));

@@ -7,6 +7,7 @@ import io.granary.slots.command.Body;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.memory.MemoryExhaustedException;
 import org.jspecify.annotations.Nullable;
 
 /** How commands get an index that has all writes before them. */
@@ -65,12 +66,18 @@ final class SearchAccess {
 
     /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */
     static Index upToDate(SlotCall call, int argument, String refusal) {
-        return upToDate(call, argument, refusal, Long.MAX_VALUE);
+        Index index = upToDate(call, argument, refusal, Long.MAX_VALUE);
+        index.requireDocuments();
+        return index;
     }
 
-    /** As {@link #upToDate}, but returns an index that is not complete if this takes long. */
+    /** As {@link #upToDate}, but returns an index that is not complete if this takes long, or needs more memory than there is. */
     static Index soonUpToDate(SlotCall call, int argument, String refusal) {
-        return upToDate(call, argument, refusal, INFO_TIMEOUT_MS);
+        try {
+            return upToDate(call, argument, refusal, INFO_TIMEOUT_MS);
+        } catch (MemoryExhaustedException _) {
+            return find(call, argument, refusal);
+        }
     }
 
     private static Index upToDate(SlotCall call, int argument, String refusal, long timeoutMs) {

@@ -2,6 +2,7 @@ package io.granary.slots.memory;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.LongSupplier;
 
 /**
  * The single region of virtual memory in which a node keeps all its data. It is reserved at the start. The operating system
@@ -35,6 +36,7 @@ public final class NativeMemory implements AutoCloseable {
     private final PageTable table;
     private final PageAllocator pages;
     private final Heap fixedHeap;
+    private volatile LongSupplier fixedRoom = () -> Long.MAX_VALUE;
     private boolean closed;
 
     private NativeMemory(SystemMemory system, long mappedAddress, long mappedBytes, long bytes, MemoryOptions options) {
@@ -110,6 +112,16 @@ public final class NativeMemory implements AutoCloseable {
     /** The heap for data whose cells cannot move. Among other cells, each of them would keep a slab from becoming empty. */
     public Heap fixedHeap() {
         return fixedHeap;
+    }
+
+    /** By how many bytes the memory limit of the process lets the {@link #fixedHeap} grow; negative if it is exceeded. */
+    public long fixedRoomBytes() {
+        return fixedRoom.getAsLong();
+    }
+
+    /** Sets the source of {@link #fixedRoomBytes}. Its callers may hold the locks of slots. */
+    public void fixedRoom(LongSupplier bytes) {
+        fixedRoom = bytes;
     }
 
     /** See {@link MemoryOptions#childrenMax}. */

@@ -1,5 +1,6 @@
 package io.granary.modules.search.index;
 
+import io.granary.modules.search.storage.IndexMemory;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -16,6 +17,12 @@ public final class Failures {
     public record Latest(long count, String error, String key) {
 
         private static final Latest NOTHING = new Latest(0, NONE, NONE);
+        private static final Latest NO_MEMORY = new Latest(1, IndexMemory.NO_ROOM, NONE);
+
+        /** Whether the whole index was abandoned, because it does not fit into the memory. */
+        public boolean isOutOfMemory() {
+            return error.equals(IndexMemory.NO_ROOM);
+        }
     }
 
     private final Map<String, Latest> byField = new HashMap<>();
@@ -27,6 +34,10 @@ public final class Failures {
 
     void scanning(boolean running) {
         isScanning = running;
+    }
+
+    void outOfMemory() {
+        all = Latest.NO_MEMORY;
     }
 
     void add(String field, String key, String error) {

@@ -41,6 +41,11 @@ final class FirstScans {
         return scans.isEmpty();
     }
 
+    /** The index that the next step builds. */
+    Index current() {
+        return scans.getFirst().index;
+    }
+
     boolean isDone(Index index) {
         return scans.stream().noneMatch(scan -> scan.index == index);
     }

@@ -110,6 +110,7 @@ public final class Index implements AutoCloseable {
         updates = new KeyUpdates(definition, reader, documents, fields, former);
         links = new IndexLinks(definition.name(), fields, documents);
         cursors = new Cursors();
+        memory.enforceLimit();
     }
 
     private Index(Index same) {
@@ -154,7 +155,7 @@ public final class Index implements AutoCloseable {
 
     /** Whether a key has one of the prefixes of this index. Very long names are left out, because notes of them would fill the heap. */
     boolean covers(MemorySegment key, long offset, int length) {
-        if (length > KEY_BYTES_MAX) {
+        if (length > KEY_BYTES_MAX || isUnfit()) {
             return false;
         }
         for (MemorySegment prefix : prefixes) {
@@ -438,6 +439,18 @@ public final class Index implements AutoCloseable {
 
     public Failures failures() {
         return updates.failures();
+    }
+
+    /** Whether this index stays empty, because its documents do not fit into the memory. */
+    boolean isUnfit() {
+        return failures().all().isOutOfMemory();
+    }
+
+    /** Throws the error for a command that needs the documents of an index that does not fit into the memory. */
+    public void requireDocuments() {
+        if (isUnfit()) {
+            throw new CommandException(IndexMemory.NO_ROOM);
+        }
     }
 
     /** The bytes outside the heap. */

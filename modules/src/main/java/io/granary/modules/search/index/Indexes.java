@@ -2,6 +2,7 @@ package io.granary.modules.search.index;
 
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Definition.Option;
+import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.text.Synonyms;
 import io.granary.modules.search.vector.SavedLinks;
 import io.granary.slots.command.CommandException;
@@ -9,6 +10,7 @@ import io.granary.slots.keyspace.KeyFollower;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -17,6 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The definitions are data of the store ({@link Catalog}). When they change, here or on the primary, this class makes and drops indexes
  * accordingly. A new index reads all keys in steps, also before the next search.
+ *
+ * <p>At the memory limit, this work pauses, and searches fail. A new index is then abandoned: see {@link UnfitIndexes}.
  */
 public final class Indexes implements KeyFollower {
 
@@ -44,9 +49,11 @@ public final class Indexes implements KeyFollower {
     private Map<String, String> aliases = Map.of();
     private volatile boolean haveTemporary;
     private volatile int count;
+    private volatile List<String> unfitNames = List.of();
     private boolean definitionsChanged = true;
 
     private final FirstScans scans;
+    private final UnfitIndexes unfit = new UnfitIndexes();
     private final Replacement replacement = new Replacement(indexes);
     private final Sweeps sweeps = new Sweeps(indexes);
     private final IndexesByPrefix byPrefix = new IndexesByPrefix(indexes);
@@ -107,6 +114,8 @@ public final class Indexes implements KeyFollower {
                 index.close();
             }
         }
+        unfit.retain(catalog.indexes().keySet());
+        listUnfit();
         for (Definition definition : catalog.indexes().values()) {
             if (!indexes.containsKey(definition.name())) {
                 make(definition);
@@ -156,7 +165,7 @@ public final class Indexes implements KeyFollower {
      * Which part of the keys that were there before an index it has read, approximately. It is 1 only if the index has read all of them.
      */
     public double scannedShare(Index index) {
-        return scans.isDone(index) ? 1 : Math.min(0.99, (double) index.size() / keys.size());
+        return index.isUnfit() ? 0 : scans.isDone(index) ? 1 : Math.min(0.99, (double) index.size() / keys.size());
     }
 
     /** Takes out an index whose definition was removed. The caller may still read it, and closes it. */
@@ -289,11 +298,11 @@ public final class Indexes implements KeyFollower {
     }
 
     /**
-     * While keys are evicted, writers apply notes at once. Otherwise, many documents would later need memory together, and push out other
-     * keys.
+     * While keys are evicted or memory is short, writers apply notes at once. Otherwise, many documents would later need memory together,
+     * and push out other keys or find no room.
      */
     private boolean writersApplyNotes() {
-        return searchWaits || changes.areTooMany() || sweeps.isMemoryFull(nowMs);
+        return searchWaits || changes.areTooMany() || sweeps.isMemoryFull(nowMs) || memory().fixedRoomBytes() < memory().pageBytes() / 2;
     }
 
     private void helpToSweep() {
@@ -321,6 +330,8 @@ public final class Indexes implements KeyFollower {
         indexes.values().forEach(Index::close);
         indexes.clear();
         count = 0;
+        unfit.retain(Set.of());
+        listUnfit();
         scans.clear();
         changes.clear();
         numbers.clear();
@@ -345,8 +356,9 @@ public final class Indexes implements KeyFollower {
     public boolean catchUp() {
         takeLatest(null);
         takeNumbers(null);
+        retryUnfit();
         if (!scans.areDone()) {
-            scans.step(nowMs, changes);
+            build();
             return true;
         }
         boolean applied = true;
@@ -362,6 +374,52 @@ public final class Indexes implements KeyFollower {
             more |= index.expire(nowMs);
         }
         return more;
+    }
+
+    private void build() {
+        try {
+            scans.step(nowMs, changes);
+            unfit.buildAdvanced();
+        } catch (MemoryExhaustedException full) {
+            Index partial = scans.current();
+            if (!IndexMemory.NO_ROOM.equals(full.getMessage()) || !unfit.abandons(partial, memory().fixedRoomBytes(), nowMs)) {
+                throw full;
+            }
+            replaceByEmpty(partial).failures().outOfMemory();
+            listUnfit();
+        }
+    }
+
+    private void retryUnfit() {
+        for (String name : unfitNames) {
+            Index index = indexes.get(name);
+            if (index != null && scans.areDone() && unfit.retries(name, memory().fixedRoomBytes())) {
+                scans.add(replaceByEmpty(index));
+                listUnfit();
+            }
+        }
+    }
+
+    private Index replaceByEmpty(Index index) {
+        Index empty = Index.of(index.definition(), keys);
+        empty.words().synonyms(index.words().synonyms());
+        release(index);
+        index.close();
+        indexes.put(empty.definition().name(), empty);
+        return empty;
+    }
+
+    private void listUnfit() {
+        unfitNames = indexes.values().stream().filter(Index::isUnfit).map(index -> index.definition().name()).toList();
+    }
+
+    /** The names of the indexes that do not fit into the memory. Needs no lock. */
+    public List<String> unfit() {
+        return unfitNames;
+    }
+
+    private NativeMemory memory() {
+        return keys.home().heap().memory();
     }
 
     /** The names of the temporary indexes that were not used for too long. */
@@ -400,7 +458,7 @@ public final class Indexes implements KeyFollower {
         }
         // this also frees the rows of forgotten cursors
         indexes.values().forEach(index -> index.cursors().areClosed(nowMs));
-        return scans.areDone() && replacement.begin(nowMs);
+        return scans.areDone() && replacement.begin(memory().fixedRoomBytes(), nowMs);
     }
 
     /** Takes a step to free what is left of former documents, if an index needs it. Returns whether there is more to do. */

@@ -259,6 +259,11 @@ public final class NodeIndexes implements AutoCloseable {
         taken.changed.forEach(indexes::note);
     }
 
+    /** As {@link Indexes#unfit}. From any thread. */
+    public List<String> unfit() {
+        return indexes.unfit();
+    }
+
     /** Whether an index still reads the keys that were there before it. */
     public boolean areNew() {
         return indexes.areNew();

@@ -49,10 +49,11 @@ final class Replacement {
         return false;
     }
 
-    /** Begins to replace an index that needs it. Returns whether there is one. */
-    boolean begin(long nowMs) {
+    /** Begins to replace an index that needs it, if its successor fits beside it. Returns whether there is one. */
+    boolean begin(long roomBytes, long nowMs) {
         for (Index index : indexes.values()) {
-            if (isNeeded(index) && index.cursors().areClosed(nowMs)) {
+            double successorBytes = (double) index.bytes() * index.size() / Math.max(1, index.sizeMax());
+            if (isNeeded(index) && successorBytes < (double) roomBytes && index.cursors().areClosed(nowMs)) {
                 renewed = Index.successor(index);
                 old = index;
                 next = 0;

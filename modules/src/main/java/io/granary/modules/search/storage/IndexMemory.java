@@ -3,6 +3,7 @@ package io.granary.modules.search.storage;
 import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.memory.Heap;
+import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +16,9 @@ import java.util.List;
  * documents consists of some thousand blocks, which {@link #close} frees at once.
  */
 public final class IndexMemory implements AutoCloseable {
+
+    /** The reason of a {@link MemoryExhaustedException} at the memory limit of the process. */
+    public static final String NO_ROOM = "OOM the search index does not fit into 'memory-limit'. Raise it, delete keys, or drop the index";
 
     private static final int SMALL_MAX = 256;
     private static final int BLOCK_BYTES = 1 << 14;
@@ -31,12 +35,19 @@ public final class IndexMemory implements AutoCloseable {
     private long block;
     private int blockLeft;
     private long bytes;
+    private boolean limited;
     private final List<IndexMemory> parts = new ArrayList<>(0);
     private final List<Runnable> owners = new ArrayList<>();
 
     public IndexMemory(Heap heap) {
         this.heap = heap;
         segment = heap.memory().segment();
+    }
+
+    /** Applies the memory limit to all further allocations. An empty index is exempt, because a replica cannot refuse a definition. */
+    public void enforceLimit() {
+        limited = true;
+        parts.forEach(IndexMemory::enforceLimit);
     }
 
     /** All addresses are offsets in this segment. */
@@ -56,6 +67,7 @@ public final class IndexMemory implements AutoCloseable {
     /** Memory that belongs to this one, until another index takes it. */
     public IndexMemory part() {
         IndexMemory part = new IndexMemory(heap);
+        part.limited = limited;
         parts.add(part);
         return part;
     }
@@ -97,8 +109,7 @@ public final class IndexMemory implements AutoCloseable {
     }
 
     private long allocateLarge(long size) {
-        long cell = heap.allocateZeroed(size + LINK_BYTES);
-        bytes += heap.capacity(cell);
+        long cell = allocateOwn(size + LINK_BYTES);
         segment.set(LONG, cell, large);
         if (large != 0) {
             segment.set(LONG, large + Long.BYTES, cell);
@@ -112,14 +123,16 @@ public final class IndexMemory implements AutoCloseable {
         if (lastingCount == lasting.length) {
             lasting = Arrays.copyOf(lasting, lastingCount * 2);
         }
-        long made = heap.allocateZeroed(size);
-        bytes += heap.capacity(made);
+        long made = allocateOwn(size);
         lasting[lastingCount++] = made;
         return made;
     }
 
     /** Allocates zeros that the caller frees, when this memory is closed at the latest: see {@link #onClose}. */
     long allocateOwn(long size) {
+        if (limited && size > heap.memory().fixedRoomBytes()) {
+            throw new MemoryExhaustedException(NO_ROOM);
+        }
         long made = heap.allocateZeroed(size);
         bytes += heap.capacity(made);
         return made;

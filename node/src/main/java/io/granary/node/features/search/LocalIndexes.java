@@ -1,16 +1,23 @@
 package io.granary.node.features.search;
 
 import io.granary.modules.search.DocumentCommands;
+import io.granary.modules.search.index.Indexes;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.info.InfoSection;
 import io.granary.node.network.EventLoops;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -49,6 +56,30 @@ public final class LocalIndexes implements NodeFeature {
     @Override
     public List<InfoSection> sections() {
         return List.of(new SearchSection(keyspace, ofCluster));
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        List<String> unfit = new ArrayList<>();
+        for (int database = 0; database < keyspace.databases() && keyspace.events().areFollowed(); database++) {
+            boolean distributed = keyspace.numbers().areDistributed(database);
+            int first = distributed ? 0 : keyspace.numbers().homeSlot(database);
+            for (int slot = first; slot < (distributed ? keyspace.slots() : first + 1); slot++) {
+                SlotStore store = keyspace.storeIfPresent(database, slot);
+                if (store != null && store.follower() instanceof Indexes indexes) {
+                    unfit.addAll(indexes.unfit());
+                }
+            }
+        }
+        reportUnfit(unfit, report);
+    }
+
+    static void reportUnfit(List<String> names, ProblemReport report) {
+        if (!names.isEmpty()) {
+            String first = names.getFirst().replaceAll("[^ -~]", "?");
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.AT_RISK, "has no memory for the search index " + first
+                    + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")).fact("indexes", names.size()));
+        }
     }
 
     @Override

@@ -164,6 +164,11 @@ final class LocalSearches implements AutoCloseable {
         }
     }
 
+    /** The names of the indexes that do not fit into the memory. */
+    List<String> unfit() {
+        return indexes.unfit();
+    }
+
     /** The indexes with the option TEMPORARY. */
     List<Definition> temporary() {
         return temporary;
@@ -360,7 +365,7 @@ final class LocalSearches implements AutoCloseable {
             long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);
             boolean more = true;
             while (more && (clock.unixMs() - nowMs < catchUpMs || catchUpMs > 0 && !indexes.areNew())) {
-                more = indexes.catchUp();
+                more = catchUp(catchUpMs == Long.MAX_VALUE);
                 if (more && SearchCall.isOver(clock, stepsEndNanos)) {
                     throw SearchCall.LongerException.INSTANCE;
                 }
@@ -391,6 +396,18 @@ final class LocalSearches implements AutoCloseable {
             faults.report("a search over all shards", fault);
             reply.buffer().rewind(mark);
             reply.error("ERR the search has failed because of a fault of this node, which its log describes");
+        }
+    }
+
+    /** @param needsAll false for a command that also answers while the indexes lack memory */
+    private boolean catchUp(boolean needsAll) {
+        try {
+            return indexes.catchUp();
+        } catch (MemoryExhaustedException full) {
+            if (needsAll) {
+                throw full;
+            }
+            return false;
         }
     }
 

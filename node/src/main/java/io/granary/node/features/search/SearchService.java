@@ -20,6 +20,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.routing.Router;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
@@ -111,6 +112,11 @@ public final class SearchService implements NodeFeature {
             local.tick();
             forgotten.tick();
         });
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        LocalIndexes.reportUnfit(local.unfit(), report);
     }
 
     /** The command with which nodes ask each other. */
