@@ -14,6 +14,8 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * Closes connections whose requests and replies take too much memory together: {@code maxmemory-clients}. Those with the largest buffers go
  * first. They also go if the process has no memory for them. The primary, replicas and clients with CLIENT NO-EVICT stay.
+ *
+ * <p>A cgroup v2 also pays for socket buffers. While these are large, each client is charged for its socket.
  */
 final class ClientEviction {
 
@@ -21,6 +23,9 @@ final class ClientEviction {
 
     /** A request needs room for its record, for the replication log, and for its own buffer when that grows. */
     private static final long COPIES_OF_REQUEST = 3;
+
+    /** So many connections are accepted under any pressure: workers and operators need them to free memory. */
+    private static final int ASSURED_CONNECTIONS = 1000;
 
     private record Candidate(ClientSession session, long bytes) {}
 
@@ -53,6 +58,16 @@ final class ClientEviction {
         log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.report().shortage() + ": "
                 + ClientText.of(session));
         return true;
+    }
+
+    /** Whether the process has used up even its reserve, and has no memory for a connection beside so many others. */
+    boolean refusesConnection(int connections) {
+        return connections >= ASSURED_CONNECTIONS && budget.refuses(-budget.limit().reserveBytes());
+    }
+
+    boolean areSocketsTooFull() {
+        return budget.isLimited() && budget.measuredPressure().reaches(MemoryPressure.SHORT)
+                && budget.ledger().socketBytes() > budget.limit().keptBytes();
     }
 
     boolean hasBudget() {
@@ -116,9 +131,10 @@ final class ClientEviction {
             return;
         }
         List<Candidate> candidates = new ArrayList<>();
+        boolean withSockets = areSocketsTooFull();
         long sum = 0;
         for (ClientSession session : sessions) {
-            long bytes = session.bufferBytes();
+            long bytes = session.bufferBytes() + (withSockets ? session.output().socketBytes() : 0);
             if (bytes > 0 && !stays(session)) {
                 candidates.add(new Candidate(session, bytes));
                 sum += bytes;
@@ -150,7 +166,7 @@ final class ClientEviction {
 
     private void tellOfProcess(ClientSession session, long bytes, NodeLog log) {
         evicted.increment();
-        if (session.outputBytes() > ClientSession.FREE_REPLY_BYTES) {
+        if (session.outputBytes() > ClientSession.FREE_REPLY_BYTES || session.output().socketBytes() > ClientSession.FREE_REPLY_BYTES) {
             session.output().discardAtClose();
         }
         log.warning("Closing a client with buffers of " + bytes + " bytes, because " + budget.report().shortage() + ": "

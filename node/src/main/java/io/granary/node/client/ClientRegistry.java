@@ -109,7 +109,7 @@ public final class ClientRegistry {
      * @param passingOn the number of connections for clients of other nodes
      */
     public boolean full(int passingOn) {
-        if (sessions.size() + passingOn < limits.clientsMax()) {
+        if (sessions.size() + passingOn < limits.clientsMax() && !limits.eviction().refusesConnection(sessions.size() + passingOn)) {
             return false;
         }
         reject();
@@ -308,6 +308,13 @@ public final class ClientRegistry {
     /** Closes clients if the buffers of all take more memory than {@code maxmemory-clients} or the process allows. Called regularly. */
     public void evictClients() {
         limits.eviction().evict(sessions.values(), log);
+    }
+
+    /** As {@link #evictClients}, if socket buffers have exhausted the memory. */
+    void evictForSockets() {
+        if (limits.eviction().areSocketsTooFull()) {
+            evictClients();
+        }
     }
 
     /** Whether the process has no memory for what is left after a client has run requests or received bytes. On its event loop. */

@@ -314,8 +314,16 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         sent(bytes);
     }
 
+    /** Called after a flush. One turn of an event loop can fill the sockets of many clients, so housekeeping would come too late. */
+    void checkSockets(long sentBytes) {
+        if (buffers.sent(sentBytes)) {
+            registry().evictForSockets();
+        }
+    }
+
     /** A client that is {@link #behind} may still send requests, because some clients read only after a whole pipeline. */
     private void sent(long bytes) {
+        checkSockets(bytes);
         long waiting = summand.countOutput();
         if (Math.max(bytes, waiting) <= TIGHT_REPLY_BYTES || behind || follower() != null || !registry().isLowOnMemory()) {
             return;

@@ -38,6 +38,8 @@ public final class LoopBuffers implements AutoCloseable {
     /** After this time, the loop's other sockets get their turn even sooner. */
     private static final long WORK_IN_A_ROW_NANOS = 2_000_000;
 
+    private static final long SENT_BYTES_PER_CHECK = 1 << 20;
+
     private final ByteBufAllocator allocator;
     private final boolean sendsLater;
     private final ByteBuf input;
@@ -50,6 +52,7 @@ public final class LoopBuffers implements AutoCloseable {
     private MemorySegment wideSegment = MemorySegment.NULL;
     /** How long the requests took that were read from the current socket. */
     private long workedNanos;
+    private long uncheckedSentBytes;
 
     public LoopBuffers(ByteBufAllocator allocator) {
         this(allocator, false);
@@ -139,6 +142,16 @@ public final class LoopBuffers implements AutoCloseable {
 
     public ReplyWriter writer() {
         return writer;
+    }
+
+    /** Counts bytes for a socket. Returns true after each megabyte, when the memory of the sockets has to be checked. */
+    boolean sent(long bytes) {
+        uncheckedSentBytes += bytes;
+        if (uncheckedSentBytes < SENT_BYTES_PER_CHECK) {
+            return false;
+        }
+        uncheckedSentBytes = 0;
+        return true;
     }
 
     /** Notes how long the requests of a read took. */

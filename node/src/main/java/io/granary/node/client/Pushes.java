@@ -22,6 +22,7 @@ public final class Pushes {
     private final ClientSession session;
     private final AtomicInteger pendingBytes = new AtomicInteger();
     private boolean unflushed;
+    private long unflushedBytes;
 
     Pushes(ClientSession session) {
         this.session = session;
@@ -63,6 +64,7 @@ public final class Pushes {
         session.active();
         ByteBuf copy = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
         context.writeAndFlush(copy, context.voidPromise());
+        session.checkSockets(bytes.length);
         session.summand().countOutput();
     }
 
@@ -76,6 +78,7 @@ public final class Pushes {
         }
         session.countSent(message.readableBytes());
         session.context().write(message.retainedDuplicate(), session.context().voidPromise());
+        unflushedBytes += message.readableBytes();
         boolean first = !unflushed;
         unflushed = true;
         return first;
@@ -109,6 +112,8 @@ public final class Pushes {
             session.context().flush();
             session.summand().countOutput();
             session.closeIfSlow(0);
+            session.checkSockets(unflushedBytes);
+            unflushedBytes = 0;
         }
     }
 

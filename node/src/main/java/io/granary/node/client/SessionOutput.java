@@ -9,6 +9,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.unix.IntegerUnixChannelOption;
+import io.netty.channel.unix.RawUnixChannelOption;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.IntBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -21,6 +25,11 @@ final class SessionOutput {
     // <netinet/tcp.h> of Linux; the sockets of Java ignore this option
     private static final int IPPROTO_TCP = 6;
     private static final int TCP_NOTSENT_LOWAT = 25;
+    // <sys/socket.h> and <linux/sock_diag.h>: SO_MEMINFO returns an array of counters
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_MEMINFO = 55;
+    private static final int SK_MEMINFO_RMEM_ALLOC = 0;
+    private static final int SK_MEMINFO_WMEM_QUEUED = 5;
     private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
     private final ChannelHandlerContext context;
@@ -64,6 +73,22 @@ final class SessionOutput {
         if (LINUX && !socketLimited) {
             socketLimited = true;
             trySet(new IntegerUnixChannelOption("TCP_NOTSENT_LOWAT", IPPROTO_TCP, TCP_NOTSENT_LOWAT), 2 * ClientSession.TIGHT_REPLY_BYTES);
+        }
+    }
+
+    /** The kernel's memory for the unsent and the unread bytes of the socket; 0 if it does not tell. A system call, from any thread. */
+    long socketBytes() {
+        try {
+            ByteBuffer reply = !LINUX ? null : context.channel().config().getOption(
+                    new RawUnixChannelOption("SO_MEMINFO", SOL_SOCKET, SO_MEMINFO, (SK_MEMINFO_WMEM_QUEUED + 1) * Integer.BYTES));
+            if (reply == null) {
+                return 0;
+            }
+            IntBuffer counters = reply.clear().order(ByteOrder.nativeOrder()).asIntBuffer();
+            return (long) counters.get(SK_MEMINFO_RMEM_ALLOC) + counters.get(SK_MEMINFO_WMEM_QUEUED);
+        } catch (ChannelException _) {
+            // the socket is closed
+            return 0;
         }
     }
 

@@ -62,7 +62,7 @@ public final class ProcessProblems implements ProblemSource {
         }
         if (registry.refusesClients()) {
             report.add(Problem.of(ProblemCode.CLIENTS_FULL, Effect.AT_RISK,
-                    "refuses new clients, because it has reached maxclients or its limit of open files"));
+                    "refuses new clients, because it has reached maxclients, its limit of open files or its memory limit"));
         }
         damagedValues(report);
         memory(report);

@@ -14,11 +14,13 @@ public final class MemoryLedger {
     private static final MemoryPart[] PARTS = MemoryPart.values();
 
     private final MemoryLimit limit;
+    private final @Nullable MemoryMeter meter;
     private final @Nullable UncountedMemory uncounted;
     private final AtomicReferenceArray<LongSupplier> counters = new AtomicReferenceArray<>(PARTS.length);
 
     MemoryLedger(MemoryLimit limit, @Nullable MemoryMeter meter, Clock clock) {
         this.limit = limit;
+        this.meter = meter;
         uncounted = meter == null ? null : new UncountedMemory(meter, clock);
         for (int i = 0; i < PARTS.length; i++) {
             counters.set(i, () -> 0);
@@ -43,6 +45,11 @@ public final class MemoryLedger {
     /** What is used beside the parts, above all by the JVM. */
     public long runtimeBytes() {
         return uncounted == null ? 0 : Math.max(0, uncounted.bytes(countedBytes(), limit.bytesOrMax()));
+    }
+
+    /** The part of {@link #runtimeBytes} that the kernel holds in socket buffers, at the latest measurement. */
+    public long socketBytes() {
+        return meter == null ? 0 : meter.socketBytes();
     }
 
     private long countedBytes() {

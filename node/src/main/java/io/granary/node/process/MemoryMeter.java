@@ -9,6 +9,11 @@ public interface MemoryMeter {
     /** The memory that counts towards a limit, which may be lower than that of the system; 0 where the system does not tell. */
     long usedBytes(long limitBytes);
 
+    /** The part of the latest {@link #usedBytes} that is in socket buffers. */
+    default long socketBytes() {
+        return 0;
+    }
+
     /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
     void release(long worthwhileBytes);
 }

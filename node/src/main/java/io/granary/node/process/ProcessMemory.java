@@ -12,6 +12,7 @@ public final class ProcessMemory implements MemoryMeter {
 
     private final @Nullable ControlGroup group = ControlGroup.ofThisProcess();
     private volatile ControlGroup.Limit groupLimit = ControlGroup.Limit.NONE;
+    private volatile long socketBytes;
     private final GrownHeap heap = new GrownHeap(Runtime.getRuntime()::totalMemory, System::gc);
 
     @Override
@@ -27,7 +28,15 @@ public final class ProcessMemory implements MemoryMeter {
     public long usedBytes(long limitBytes) {
         long own = Machine.residentBytes(limitBytes / CODE_DIVISOR);
         ControlGroup.Limit limit = groupLimit;
-        return limit.group() == null || limitBytes < limit.bytes() ? own : limit.group().usedBytes(own);
+        ControlGroup.Usage usage =
+                limit.group() == null || limitBytes < limit.bytes() ? new ControlGroup.Usage(own, 0) : limit.group().usage(own);
+        socketBytes = usage.socketBytes();
+        return usage.bytes();
+    }
+
+    @Override
+    public long socketBytes() {
+        return socketBytes;
     }
 
     @Override

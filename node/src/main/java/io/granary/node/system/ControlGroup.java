@@ -22,7 +22,7 @@ public record ControlGroup(Path folder) {
     private static final String INHERITED_LIMIT = "hierarchical_memory_limit ";
 
     private static final Set<String> OF_PROCESSES = Set.of("anon", "total_rss");
-    private static final Set<String> OF_KERNEL = Set.of("sock", "pagetables");
+    private static final Set<String> OF_KERNEL = Set.of("pagetables", "kernel_stack", "slab_unreclaimable");
     /** The files of a tmpfs. The system counts them as cache, but cannot drop them. Version 1 has both names. */
     private static final Set<String> OF_FILES = Set.of("shmem", "total_shmem");
 
@@ -96,10 +96,11 @@ public record ControlGroup(Path folder) {
      *
      * @param residentBytes the size of this process, which includes its code
      */
-    public long usedBytes(long residentBytes) {
+    public Usage usage(long residentBytes) {
         long processes = residentBytes;
         long kernel = 0;
         long files = 0;
+        long sockets = 0;
         for (String line : lines("memory.stat")) {
             int blank = line.indexOf(' ');
             String name = line.substring(0, Math.max(0, blank));
@@ -107,12 +108,17 @@ public record ControlGroup(Path folder) {
                 processes = Math.max(processes, Long.parseLong(line.substring(blank + 1)));
             } else if (OF_FILES.contains(name)) {
                 files = Math.max(files, Long.parseLong(line.substring(blank + 1)));
+            } else if (name.equals("sock")) {
+                sockets = Long.parseLong(line.substring(blank + 1));
             } else if (OF_KERNEL.contains(name)) {
                 kernel += Long.parseLong(line.substring(blank + 1));
             }
         }
-        return processes + kernel + files;
+        return new Usage(processes + kernel + files + sockets, sockets);
     }
+
+    /** @param socketBytes the part of the bytes that is in socket buffers */
+    public record Usage(long bytes, long socketBytes) {}
 
     /** Empty if the group has no such file, or if the process can open no more files. */
     private List<String> lines(String name) {

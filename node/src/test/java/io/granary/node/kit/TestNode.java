@@ -7,6 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.process.MemoryMeter;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
@@ -68,6 +69,11 @@ public final class TestNode implements LiveServer {
     /** Starts a node that treats the addresses selected by {@code isPublic} as public. */
     public static TestNode startAmongStrangers(Predicate<InetAddress> isPublic, String... directives) {
         return start(new Surroundings(Clock.SYSTEM, new FileDisk(), PeerNetwork.DIRECT, isPublic, null), directives);
+    }
+
+    /** Starts a node whose memory usage and limit come from the test. */
+    public static TestNode startMeasured(MemoryMeter meter, String... directives) {
+        return start(Surroundings.MACHINE.with(meter), directives);
     }
 
     /** Starts a node that reaches other nodes through a network of the test. */

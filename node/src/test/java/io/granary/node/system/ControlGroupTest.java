@@ -60,16 +60,16 @@ class ControlGroupTest {
     @Test
     void socketsAndOtherProcessesCountButNotTheCacheOfFiles() throws IOException {
         Files.writeString(folder.resolve("memory.stat"), "anon 500\nfile 9000\npagetables 1\nsock 20\nanon_thp 9000\n");
-        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(521);
-        assertThat(new ControlGroup(folder).usedBytes(600)).isEqualTo(621);
+        assertThat(new ControlGroup(folder).usage(100).bytes()).isEqualTo(521);
+        assertThat(new ControlGroup(folder).usage(600).bytes()).isEqualTo(621);
     }
 
     @Test
     void theFilesOfATmpfsCountOnce() throws IOException {
         Files.writeString(folder.resolve("memory.stat"), "anon 500\nfile 9000\nshmem 4000\nshmem_thp 2000\n");
-        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(4500);
+        assertThat(new ControlGroup(folder).usage(100).bytes()).isEqualTo(4500);
         Files.writeString(folder.resolve("memory.stat"), "shmem 3000\ntotal_rss 500\ntotal_shmem 4000\n");
-        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(4500);
+        assertThat(new ControlGroup(folder).usage(100).bytes()).isEqualTo(4500);
     }
 
     @Test
@@ -77,6 +77,6 @@ class ControlGroupTest {
         Files.writeString(folder.resolve("memory.limit_in_bytes"), "2000\n");
         Files.writeString(folder.resolve("memory.stat"), "cache 9000\nrss 300\ntotal_cache 9000\ntotal_rss 500\n");
         assertThat(new ControlGroup(folder).limitBytes()).isEqualTo(2000);
-        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(500);
+        assertThat(new ControlGroup(folder).usage(100).bytes()).isEqualTo(500);
     }
 }
