@@ -76,8 +76,25 @@ class MemoryLimitTest {
             assertThat(info(client, "memory_limit_used")).isLessThan(15 * MB);
             String size = client.cli("DBSIZE");
             client.configure("memory-limit", "8mb");
-            assertThat(write(client, 1)).isEqualTo(REFUSED);
-            assertThat(client.cli("DBSIZE")).isEqualTo(size);
+            await().during(Duration.ofSeconds(8)).until(() -> client.cli("DBSIZE").equals(size));
+        }
+    }
+
+    @Simulated
+    void aCacheWaitsOutABurstAndEvictsInALastingShortage() {
+        try (TestNode node = node("48mb", "--memory-limit", "64mb", "--active-defrag-ignore-bytes", "100kb");
+                Connection client = node.connect(); Connection operator = node.connect()) {
+            write(client, 46);
+            operator.configure("memory-limit", "46mb");
+            assertThat(client.request("SET", "small", "1").isSilent(2000)).isTrue();
+            operator.configure("memory-limit", "64mb");
+            assertThat(client.frame().text()).isEqualTo(WRITTEN);
+            assertThat(info(client, "evicted_keys")).isZero();
+
+            operator.configure("memory-limit", "46mb");
+            assertThat(write(client, 4)).isEqualTo(WRITTEN);
+            assertThat(info(client, "mem_budget_data")).isGreaterThan(38 * MB);
+            assertThat(info(client, "memory_limit_used")).isLessThan(46 * MB);
         }
     }
 

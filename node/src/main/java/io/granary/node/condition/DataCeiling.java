@@ -6,10 +6,11 @@ import io.granary.slots.command.CommandException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The size up to which the {@link MemoryBudget} lets the data grow. It matters if {@code maxmemory} is not set, or is too high.
+ * The size up to which the {@link MemoryBudget} lets the data grow. It matters if {@code maxmemory} is not set or is too high, or if
+ * the JVM is larger than planned.
  *
- * <p>The ceiling stops growth, but never sinks below the data. So neither a start with too many data, nor a lower limit, nor a large buffer
- * evicts a key. Only a write does, to make room for itself.
+ * <p>The ceiling stops growth, and sinks below the data only in a lasting shortage. So a burst or a large buffer evicts no key. Even then
+ * only writes evict, so a start with too many data loses none.
  *
  * <p>The usual ceiling leaves room for buffers. A node may have run without this room before it had a limit. So its {@code maxmemory} and
  * the data that it has loaded come first, as far as they fit at all. From any thread.
@@ -21,15 +22,23 @@ final class DataCeiling {
 
     /** For so long, writes wait for the buffers to give way. Then they are refused. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The same for a cache, which needs the time to tell a lasting shortage from a burst, and to evict keys. */
+    private static final long CACHE_STALL_NANOS = TimeUnit.SECONDS.toNanos(7);
 
     private final MemoryBudget budget;
     private volatile long bytes = Long.MAX_VALUE;
     private volatile boolean near;
+    private volatile long stallNanos = STALL_NANOS;
     /** The size of the data when the ceiling began to apply. */
     private volatile long loadedBytes;
 
     DataCeiling(MemoryBudget budget) {
         this.budget = budget;
+    }
+
+    /** Sets whether the node may evict keys. */
+    void evicts(boolean may) {
+        stallNanos = may ? CACHE_STALL_NANOS : STALL_NANOS;
     }
 
     /** @param applies false while the data come from a file or a primary */
@@ -38,7 +47,8 @@ final class DataCeiling {
             loadedBytes = dataBytes;
         }
         long fitting = fittingBytes(maxmemory);
-        bytes = applies ? Math.max(fitting, Math.min(bytes, dataBytes)) : Long.MAX_VALUE;
+        long kept = Math.min(Math.min(bytes, dataBytes), budget.sizing().lastingDataBytesMax());
+        bytes = applies ? Math.max(fitting, kept) : Long.MAX_VALUE;
         near = budget.pressure() != MemoryPressure.NONE || dataBytes > fitting / 2;
     }
 
@@ -68,11 +78,11 @@ final class DataCeiling {
 
     /** Whether it {@link #isClosed}, although the buffers have had the time to give way. */
     boolean staysClosed() {
-        return isClosed() && budget.pressureNanos() >= STALL_NANOS;
+        return isClosed() && budget.pressureNanos() >= stallNanos;
     }
 
     /** Whether it {@link #isClosed}, but may open in a moment. */
     boolean stallsWrites() {
-        return isClosed() && budget.recount() == MemoryPressure.FULL && budget.pressureNanos() < STALL_NANOS;
+        return isClosed() && budget.recount() == MemoryPressure.FULL && budget.pressureNanos() < stallNanos;
     }
 }

@@ -91,6 +91,11 @@ public final class KeyRemover implements AutoCloseable {
         }
         stalled = guard.stallsWrites();
         if (stalled || guard.refusesWithoutEviction()) {
+            if (guard.freeBytes() < 0 && guard.mayEvict()) {
+                // the write still has to wait, because only compaction turns evicted keys into free pages
+                begin(SLICE_NANOS);
+                limit(MemoryGroups.ANY).makeRoom();
+            }
             return DataCeiling.REACHED;
         }
         if (!guard.mayEvict()) {

@@ -113,6 +113,7 @@ public final class MemoryGuard implements AutoCloseable {
         EvictionPolicy evicts = importMode.value() ? EvictionPolicy.NOEVICTION : policy();
         eviction.configure(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
         groups.define(evicts, samples.intValue(), decayMinutes.intValue(), effectiveLimit());
+        ceiling.evicts(limit.value() > 0 && evicts != EvictionPolicy.NOEVICTION);
         tellWriters();
         version.incrementAndGet();
     }

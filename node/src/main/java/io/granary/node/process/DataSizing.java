@@ -3,27 +3,35 @@ package io.granary.node.process;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 
-/** How much data fit within a {@link MemoryLimit}. */
+/**
+ * How much data fit within a {@link MemoryLimit}. {@code maxmemory auto} plans for a typical JVM, so that it is the same on all nodes. The
+ * other sizes use the measured JVM. They fall below the plan only if the JVM has been larger for some seconds.
+ */
 public final class DataSizing {
 
     /** The steps of the limit that data leave free. */
     private static final int DATA_STEPS = 3;
     /** The part of the pages that gaps take before compaction begins. */
     private static final long GAPS_DIVISOR = 32;
+    /** The part of the limit that the data get in any case. */
+    private static final long LEAST_DIVISOR = 8;
 
     private final MemoryLimit limit;
     private final MemoryLedger ledger;
     private final LongSetting backlog;
+    private final RecentMaximum recentSpace;
+    private volatile long settledGapBytes;
 
-    DataSizing(Configuration configuration, MemoryLimit limit, MemoryLedger ledger) {
+    DataSizing(Configuration configuration, MemoryLimit limit, MemoryLedger ledger, long nowNanos) {
         this.limit = limit;
         this.ledger = ledger;
         backlog = configuration.number("repl-backlog-size");
+        recentSpace = new RecentMaximum(nowNanos);
     }
 
     /** What {@code maxmemory auto} gives the data of a server: at most 80 % of its limit, and 90 % less the JVM, but at least an eighth. */
     public static long dataBytes(long limitBytes) {
-        return Math.max(limitBytes / 8, Math.min(limitBytes / 5 * 4, limitBytes / 10 * 9 - UncountedMemory.JVM_BYTES));
+        return Math.max(limitBytes / LEAST_DIVISOR, Math.min(limitBytes / 5 * 4, limitBytes / 10 * 9 - UncountedMemory.JVM_BYTES));
     }
 
     /** The limit that a server needs for so many bytes of data. */
@@ -44,7 +52,7 @@ public final class DataSizing {
 
     /**
      * The size up to which writes may let the data grow; the highest number without a limit. Buffers do not lower it, because they give way
-     * to data. A large script or search lowers it no further than to {@code maxmemory auto}.
+     * to data.
      */
     public long dataBytesMax() {
         return dataBytesLeaving(DATA_STEPS * limit.stepBytes());
@@ -52,15 +60,54 @@ public final class DataSizing {
 
     /** As {@link #dataBytesMax}, for data that leave no room for large requests, and only just keep the node from being full. */
     public long tightDataBytesMax() {
+        return dataBytesLeaving(tightFreeBytes());
+    }
+
+    /** As {@link #tightDataBytesMax}, at the best moment of the last seconds. More data are a lasting shortage, not a burst. */
+    public long lastingDataBytesMax() {
+        return limit.isSet() ? fitting(lastingSpaceBytes() - tightFreeBytes()) : Long.MAX_VALUE;
+    }
+
+    /** Samples the size of the JVM. One thread calls this regularly. */
+    void sample(long nowNanos) {
+        // socket buffers are no reason to evict keys: their clients give way
+        recentSpace.add(limit.isSet() ? spaceBytes() + ledger.socketBytes() : Long.MAX_VALUE, nowNanos);
+    }
+
+    /** Notes that compaction has nothing to do, so that the present gaps will stay. */
+    public void gapsHaveSettled() {
+        settledGapBytes = ledger.bytes(MemoryPart.GAPS);
+    }
+
+    /** Whether the JVM is about to keep the data from reaching {@code maxmemory auto}. */
+    boolean isSqueezed() {
+        return limit.isSet() && fitting(spaceBytes() - tightFreeBytes())
+                < Math.min(automaticBytes(), ledger.bytes(MemoryPart.DATA) + DATA_STEPS * limit.stepBytes());
+    }
+
+    private long tightFreeBytes() {
         // the rest of the log gives way
-        return dataBytesLeaving(limit.stepBytes() + limit.keptBytes() + Math.min(ledger.bytes(MemoryPart.LOG), backlog.value()));
+        return limit.stepBytes() + limit.keptBytes() + Math.min(ledger.bytes(MemoryPart.LOG), backlog.value());
     }
 
     private long dataBytesLeaving(long freeBytes) {
-        if (!limit.isSet()) {
-            return Long.MAX_VALUE;
-        }
-        long pageBytes = limit.bytesOrMax() - freeBytes - ledger.runtimeBytes();
-        return Math.max(automaticBytes(), pageBytes - pageBytes / GAPS_DIVISOR);
+        return !limit.isSet() ? Long.MAX_VALUE
+                : Math.max(fitting(spaceBytes() - freeBytes), Math.min(automaticBytes(), fitting(lastingSpaceBytes() - freeBytes)));
+    }
+
+    /** The limit less the JVM, and less the gaps that stay beyond their planned part. */
+    private long spaceBytes() {
+        long bytes = limit.bytesOrMax() - ledger.runtimeBytes();
+        long unplanned = Math.min(settledGapBytes, ledger.bytes(MemoryPart.GAPS)) - Math.max(0, bytes) / GAPS_DIVISOR;
+        // bounded, because evictions make further gaps
+        return bytes - Math.clamp(unplanned, 0, limit.bytes() / LEAST_DIVISOR);
+    }
+
+    private long lastingSpaceBytes() {
+        return Math.max(spaceBytes(), recentSpace.value());
+    }
+
+    private long fitting(long pageBytes) {
+        return Math.max(limit.bytes() / LEAST_DIVISOR, pageBytes - pageBytes / GAPS_DIVISOR);
     }
 }

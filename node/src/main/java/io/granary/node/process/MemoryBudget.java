@@ -41,7 +41,7 @@ public final class MemoryBudget {
         this.clock = clock;
         limit = new MemoryLimit(configuration, meter, clock);
         ledger = new MemoryLedger(limit, meter, clock);
-        sizing = new DataSizing(configuration, limit, ledger);
+        sizing = new DataSizing(configuration, limit, ledger, clock.nanos());
         report = new MemoryReport(limit, ledger, clock);
         configuration.number("memory-limit").onChange(this::applyLimit);
         applyLimit();
@@ -139,6 +139,11 @@ public final class MemoryBudget {
             applyLimit();
         }
         tryReclaim(LOW_STEPS * limit.stepBytes() - limit.reserveBytes());
+        if (sizing.isSqueezed()) {
+            // garbage must not cost keys
+            ledger.release();
+        }
+        sizing.sample(clock.nanos());
     }
 
     private void applyLimit() {

@@ -28,6 +28,7 @@ class MemoryBudgetTest {
         long limitBytes = 1024 * MB;
         long jvmMb = 140;
         long freedMb;
+        long socketMb;
         long nowMs;
         int measurements;
         int releases;
@@ -40,7 +41,12 @@ class MemoryBudgetTest {
         @Override
         public long usedBytes(long limit) {
             measurements++;
-            return (jvmMb + freedMb + partsMb.values().stream().mapToLong(mb -> mb).sum()) * MB;
+            return (jvmMb + freedMb + socketMb + partsMb.values().stream().mapToLong(mb -> mb).sum()) * MB;
+        }
+
+        @Override
+        public long socketBytes() {
+            return socketMb * MB;
         }
 
         @Override
@@ -152,6 +158,27 @@ class MemoryBudgetTest {
         container.jvmMb = 300;
         pass(1);
         assertThat(budget.sizing().dataBytesMax()).isEqualTo(configuration.number("maxmemory").value());
+    }
+
+    @Test
+    void aJvmThatStaysLargeTakesTheRoomOfTheDataUntilItShrinks() {
+        pass(10);
+        container.jvmMb = 240;
+        pass(2);
+        assertThat(budget.sizing().lastingDataBytesMax()).isGreaterThan(budget.sizing().automaticBytes());
+        pass(3);
+        assertThat(budget.sizing().lastingDataBytesMax()).isEqualTo((1024 - 24 - 240) * MB / 32 * 31);
+        assertThat(budget.sizing().dataBytesMax()).isEqualTo((1024 - 48 - 240) * MB / 32 * 31);
+        container.jvmMb = 140;
+        pass(1);
+        assertThat(budget.sizing().dataBytesMax()).isGreaterThan(budget.sizing().automaticBytes());
+    }
+
+    @Test
+    void socketBuffersNeverTakeTheRoomOfTheData() {
+        container.socketMb = 100;
+        pass(10);
+        assertThat(budget.sizing().dataBytesMax()).isEqualTo(budget.sizing().automaticBytes());
     }
 
     @Test
