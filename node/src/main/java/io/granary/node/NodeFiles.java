@@ -47,7 +47,8 @@ final class NodeFiles {
         rdb.checkOrigin(file -> replaced.keep(file, !appendOnlyFile.hasFiles()));
         if (appendOnlyFile.hasFiles()) {
             appendOnlyFile.checkOrigin(folder -> replaced.keep(folder, true));
-            appendOnlyFile.load(this::client, ofReplica, node.base().shutdown()::isRequested);
+            appendOnlyFile.load(
+                    follower -> client(follower, node.storage().defrag()::catchUp), ofReplica, node.base().shutdown()::isRequested);
             return;
         }
         rdb.start(ofReplica, node.base().shutdown()::isRequested);
@@ -58,9 +59,13 @@ final class NodeFiles {
         appendOnlyFile.start(node.base().shutdown()::isRequested);
     }
 
-    /** A client that runs the commands of a file. */
+    /** A client that runs the commands of a file while its thread holds the locks of all slots. */
     FileClient client(StreamFollower follower) {
-        return new FileClient(
-                node.clients().registry(), dispatchers, loops.allocator(), new SplittableRandom(node.base().clock().nanos()), follower);
+        return client(follower, () -> { });
+    }
+
+    private FileClient client(StreamFollower follower, Runnable afterCommands) {
+        return new FileClient(node.clients().registry(), dispatchers, loops.allocator(), new SplittableRandom(node.base().clock().nanos()),
+                follower, afterCommands);
     }
 }

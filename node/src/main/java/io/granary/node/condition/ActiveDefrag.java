@@ -4,11 +4,13 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.fault.Faults;
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Compaction;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -93,6 +95,26 @@ public final class ActiveDefrag {
         }
     }
 
+    /**
+     * Frees all garbage and compacts without pauses, if the reserve is near. The replay of an append-only file calls this between its
+     * commands, without locks: it repeats hours of writes in seconds, so housekeeping cannot keep up with it.
+     */
+    public void catchUp() {
+        MemoryBudget budget = condition.budget();
+        if (!budget.isLimited() || budget.roomBytes() >= budget.limit().stepBytes()) {
+            return;
+        }
+        turn.lock();
+        try {
+            while (keyspace.reclaim() || compaction.work(budget.limit().keptBytes(), visitsMax.value(), () -> false)) {
+                // housekeeping may hold a lock that these steps need
+                LockSupport.parkNanos(1);
+            }
+        } finally {
+            turn.unlock();
+        }
+    }
+
     private long slice(long nowNanos, long sliceNanos) {
         if (nowNanos - retriedNanos >= RETRY_NANOS) {
             retriedNanos = nowNanos;
@@ -104,6 +126,9 @@ public final class ActiveDefrag {
         if (!mayWork() || !compaction.work(tolerated, visitsMax.value(), () -> clock.nanos() - nowNanos >= sliceNanos)) {
             endedNanos.addAndGet(currentNanos());
             effort = 0;
+            if (mayWork()) {
+                condition.budget().sizing().gapsHaveSettled();
+            }
             return IDLE;
         }
         begunNanos = effort == 0 ? nowNanos : begunNanos;
@@ -114,7 +139,7 @@ public final class ActiveDefrag {
         return pauseNanos;
     }
 
-    /** A busy script may hold any lock. Data that are being loaded cannot move, and will replace the others. */
+    /** A busy script may hold any lock. A snapshot that is being loaded cannot move, and a replay has {@link #catchUp}. */
     private boolean mayWork() {
         return (enabled.value() || compaction.isRequested()) && !condition.halted() && !condition.scriptsBusy() && !condition.awaitsData();
     }

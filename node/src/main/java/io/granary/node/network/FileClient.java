@@ -27,11 +27,16 @@ public final class FileClient implements AutoCloseable {
     private final Dispatcher dispatcher;
     private final TrustedCaller caller;
     private final StreamApplication stream;
+    private final Runnable afterCommands;
 
-    /** @param follower told what becomes of the commands */
+    /**
+     * @param follower told what becomes of the commands
+     * @param afterCommands runs at the end of each {@link #run}
+     */
     public FileClient(
             ClientRegistry registry, Dispatchers dispatchers, ByteBufAllocator allocator, RandomGenerator random,
-            StreamFollower follower) {
+            StreamFollower follower, Runnable afterCommands) {
+        this.afterCommands = afterCommands;
         services = dispatchers.services();
         buffers = new LoopBuffers(allocator);
         dispatcher = dispatchers.make(buffers, random);
@@ -43,6 +48,7 @@ public final class FileClient implements AutoCloseable {
     /** Runs whole commands and whole transactions. */
     public void run(MemorySegment commands) throws StreamException {
         stream.apply(commands, 0, (int) commands.byteSize());
+        afterCommands.run();
     }
 
     /** The database that the commands have selected, by its number in an RDB. */

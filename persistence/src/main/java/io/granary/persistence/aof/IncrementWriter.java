@@ -24,7 +24,7 @@ public final class IncrementWriter {
     /** A batch up to this length is written with a single call, so that it is rarely incomplete when the process ends. */
     private static final int GATHERED_BYTES_MAX = 256 * 1024;
     /** A longer part of the log becomes several batches, because a reader needs memory for a whole batch. */
-    private static final int BATCH_BYTES = 16 * 1024 * 1024;
+    private static final int BATCH_BYTES = 1024 * 1024;
     private static final int QUOTED_BYTES = 8 * 1024;
     private static final byte[] NONE = {};
 
