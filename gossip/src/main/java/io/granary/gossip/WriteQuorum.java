@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * Otherwise this primary asks for a config epoch in which it has not named the replica ({@link #silentEpoch}), and tells a set without the
  * replica in that epoch. The earlier sets end when the voters have stored the epoch ({@link #epochConfirmed}; see {@code
  * failover.Exclusion}). The replica counts again once it is in sync.
+ *
+ * <p>A shard of three or more nodes keeps two copies of each write, as with Kafka's {@code min.insync.replicas=2}. If all replicas fall
+ * silent together, the fault is probably on the primary's machine, which must not get the only copy. See {@link #keepsTwoCopies}.
  */
 public final class WriteQuorum {
 
@@ -39,6 +42,10 @@ public final class WriteQuorum {
     private final CountedSets sets = new CountedSets();
     /** The sessions of the replicas that count. */
     private final Map<NodeId, String> sessions = new HashMap<>();
+    /** The replicas that have counted for this primary and still follow it, including the excluded ones. */
+    private final Set<NodeId> members = new HashSet<>();
+    /** The members that have had a session with this primary. It has inherited the others. */
+    private final Set<NodeId> joined = new HashSet<>();
     private boolean active;
     private Set<NodeId> told = Set.of();
     private long toldEpoch;
@@ -110,6 +117,8 @@ public final class WriteQuorum {
         }
         all.removeIf(node -> node.equals(me) || hasFailed(view, node));
         sessions.clear();
+        joined.clear();
+        members.clear();
         elsewhere = Set.of();
         told = Set.of();
         telling = false;
@@ -130,6 +139,7 @@ public final class WriteQuorum {
     /** Ends the write quorum: replies no longer wait for replicas. */
     public void end() {
         active = false;
+        members.clear();
         sets.begin(Set.of(), 0);
         silentEpoch = ReplicationStatus.NO_EPOCH;
         reached = -1;
@@ -151,6 +161,7 @@ public final class WriteQuorum {
         elsewhere = followers.stream().map(Follower::node).filter(node -> isElsewhere(view, node)).collect(Collectors.toSet());
         leave(view, followers);
         join(view, followers);
+        updateMembers(view);
         Set<NodeId> silent = excludable(view);
         // Only an epoch reliably stops a replica of release 0.4, which cannot be a member while the voters are named.
         boolean othersSuffice = !silent.isEmpty() && view.voters().list().isNamed()
@@ -190,7 +201,7 @@ public final class WriteQuorum {
         return reached;
     }
 
-    /** How many replicas count. If there are none, this primary acknowledges writes alone. */
+    /** How many replicas count. Without any, this primary acknowledges writes alone, unless it {@link #keepsTwoCopies}. */
     public int counted() {
         return sets.nodes().size();
     }
@@ -199,16 +210,40 @@ public final class WriteQuorum {
         return sets.nodes().contains(replica);
     }
 
+    /** Whether each write needs a replica, also while none counts. This ends when an operator has removed all replicas but one. */
+    private boolean keepsTwoCopies() {
+        return members.size() > 1;
+    }
+
+    /** Whether writes may be waiting for this replica. */
+    public boolean awaits(NodeId replica) {
+        return counts(replica) || (counted() == 0 && keepsTwoCopies() && members.contains(replica));
+    }
+
     /** Whether a write would be acknowledged if only these replicas had it. */
     public boolean isMetBy(Predicate<NodeId> replicas) {
-        return sets.areMetBy(replicas) && (!around.countsOtherZones() || elsewhere.stream().anyMatch(replicas));
+        return sets.areMetBy(replicas) && (!around.countsOtherZones() || elsewhere.stream().anyMatch(replicas))
+                && (counted() > 0 || !keepsTwoCopies() || members.stream().anyMatch(replicas));
     }
 
     /** The silent replicas; none if writes would be refused without them, too. Then they had better remain able to take over. */
     private Set<NodeId> excludable(ClusterView view) {
         Set<NodeId> silent = sets.nodes().stream().filter(around::isSilent).collect(Collectors.toSet());
         long left = sessions.keySet().stream().filter(node -> !silent.contains(node) && mayCount(view, node)).count();
-        return left >= Math.max(around.fewestCounted(), around.countsOtherZones() ? 1 : 0) ? silent : Set.of();
+        return left >= Math.max(around.fewestCounted(), around.countsOtherZones() || keepsTwoCopies() ? 1 : 0) ? silent : Set.of();
+    }
+
+    /** A replica that a new primary has inherited is a member only while it is reachable, so that a forced failover ends an outage. */
+    private void updateMembers(ClusterView view) {
+        Set<NodeId> counted = sets.nodes();
+        joined.addAll(sessions.keySet());
+        members.addAll(counted);
+        members.removeIf(node -> {
+            NodeView known = view.node(node);
+            return known == null || !(counted.contains(node) || follows(view, known))
+                    || (!joined.contains(node) && (known.is(NodeFlag.PFAIL) || known.is(NodeFlag.FAIL)));
+        });
+        joined.retainAll(members);
     }
 
     private void leave(ClusterView view, List<Follower> followers) {
@@ -320,6 +355,10 @@ public final class WriteQuorum {
 
     private void publish() {
         long now = sets.reached(around::acknowledged);
+        if (now == Long.MAX_VALUE && keepsTwoCopies()) {
+            // the last counted replica has restarted, and is catching up
+            now = members.stream().mapToLong(around::acknowledged).max().orElse(0);
+        }
         if (active && around.countsOtherZones()) {
             now = Math.min(now, elsewhere.stream().mapToLong(around::acknowledged).max().orElse(0));
         }

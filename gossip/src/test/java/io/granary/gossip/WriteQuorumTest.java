@@ -173,6 +173,30 @@ final class WriteQuorumTest {
     void noReplicaIsExcludedIfTooFewWouldBeLeft() {
         beginAlone();
         replicas.fewestCounted = 1;
+        replicas.silent.add(counted('a').id);
+        quorum.look(primary.view);
+        assertEquals(ReplicationStatus.NO_EPOCH, quorum.silentEpoch());
+    }
+
+    @Test
+    void writesOfThreeNodesKeepTwoCopiesWhileBothReplicasCatchUp() {
+        beginAlone();
+        Peer first = counted('a');
+        Peer second = counted('b');
+        replicas.sessions.replaceAll((_, _) -> "second");
+        replicas.acknowledged.put(first.id, 1L);
+        acknowledge(second, 2);
+        assertEquals(0, quorum.counted());
+        assertEquals(2, quorum.reached());
+
+        assertEquals("OK", primary.ask(new OperatorRequest.Forget(first.id.hex())));
+        quorum.look(primary.view);
+        assertEquals(NO_REPLICA_NEEDED, quorum.reached());
+    }
+
+    @Test
+    void theLastOfTwoReplicasIsNotExcluded() {
+        beginAlone();
         Peer first = counted('a');
         Peer second = counted('b');
 

@@ -91,7 +91,7 @@ public final class ReplicationProblems implements ProblemSource {
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
                     "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)"
                             + (refusal.isEmpty() ? "" : ". It excludes no replica, because " + refusal)).with(silent));
-        } else if (view != null && replicas.quorum().isActive() && replicas.quorum().counted() == 0) {
+        } else if (view != null && replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
             oneCopy(report, view);
         }
         if (replicas.good() < replicasWanted.value()) {

@@ -178,7 +178,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             return null;
         }
         return new Shortfall(
-                now.nodes().stream().filter(node -> quorum.counts(node.id()) && !confirms.test(node.id())).map(NodeView::address).toList(),
+                now.nodes().stream().filter(node -> quorum.awaits(node.id()) && !confirms.test(node.id())).map(NodeView::address).toList(),
                 stuck, good.lacksQuorum());
     }
 
