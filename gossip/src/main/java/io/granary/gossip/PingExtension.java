@@ -49,7 +49,7 @@ public sealed interface PingExtension {
     /** 40 hexadecimal digits. */
     record ShardId(String id) implements PingExtension {}
 
-    /** Another node of the receiver's shard. Only a Granary node gets this, while it is a primary that may have lost data. */
+    /** Another node of the receiver's shard. Only a Granary node gets this, while the primary of that shard may have lost data. */
     record ShardMember(NodeId id) implements PingExtension {}
 
     /** The receiver has started again, and has as much data as the winner of a usual failover. Only sent while voters are named. */

@@ -13,17 +13,24 @@ package io.granary.gossip;
  * @param writeQuorum cluster-write-quorum: whether a replica may lead only if it has all acknowledged writes
  * @param preferredZone cluster-preferred-zone: where primaries should run; empty for no preference
  * @param priority replica-priority: see {@link ReplicaPriority}
+ * @param validityChosen whether the operator has set {@code validityFactor}
  */
 public record ReplicaSettings(
         long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
-        boolean writeQuorum, String preferredZone, int priority) {
+        boolean writeQuorum, String preferredZone, int priority, boolean validityChosen) {
+
+    private static final long DEFAULT_VALIDITY_FACTOR = 10;
+
+    public ReplicaSettings {
+        validityChosen |= validityFactor != DEFAULT_VALIDITY_FACTOR;
+    }
 
     /** With the default priority. */
     public ReplicaSettings(
             long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
             boolean writeQuorum, String preferredZone) {
         this(validityFactor, noFailover, migrationBarrier, allowMigration, pingPeriodMs, writeQuorum, preferredZone,
-                ReplicaPriority.DEFAULT);
+                ReplicaPriority.DEFAULT, false);
     }
 
     /** Without a write quorum and a preferred zone. */
@@ -33,5 +40,5 @@ public record ReplicaSettings(
     }
 
     /** Redis's defaults. */
-    public static final ReplicaSettings DEFAULT = new ReplicaSettings(10, false, 1, true, 10_000);
+    public static final ReplicaSettings DEFAULT = new ReplicaSettings(DEFAULT_VALIDITY_FACTOR, false, 1, true, 10_000);
 }

@@ -1,6 +1,10 @@
 package io.granary.gossip.failover;
 
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.CountedReplicas;
+import io.granary.gossip.GossipEntry;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
@@ -24,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If the primary is back without its data, any replica may take over when all other nodes of the shard have answered with no more data.
  * A node that does not answer may have the only copy, in its memory or on its disk. Only an operator gives it up. The primary has to
  * answer, too: it may have served since its last message.
+ *
+ * <p>A replica that was away may not know all nodes of its shard. So it also asks each node that its primary or a voter regards as one.
+ * A voter names them before its vote, as the nodes that this election contests ({@link UnresolvedElections}).
  */
 final class Completeness {
 
@@ -34,6 +41,8 @@ final class Completeness {
     private final ClusterState state;
     private final Messages messages;
     private final Set<Node> answered = new HashSet<>();
+    /** The members of the shard that other nodes have named in this election. This replica may not know them yet. */
+    private final Set<NodeId> named = new HashSet<>();
     /** When this replica last asked the others for their offsets; 0 if it has not asked yet. */
     private long askedMs;
     /** Only answers to messages with a greater sequence number count. */
@@ -90,10 +99,18 @@ final class Completeness {
     /** The nodes with which this replica compares its data. After its last news of a primary that has lost data, any may have counted. */
     private List<Node> compared(Node primary) {
         CountedReplicas counted = counted(primary);
-        boolean all = hasLostData(primary) && (isPromised(primary) || state.data.replication().counted() != null);
+        boolean all = comparesAll(primary);
         return state.nodes().stream().filter(node -> node != state.myself)
-                .filter(node -> all ? node == primary || !node.ownsSlots() && node.shard().equals(primary.shard()) && !isForeign(node)
-                        : counted != null && counted.nodes().contains(node.id)).toList();
+                .filter(node -> all ? mayHaveData(node, primary) : counted != null && counted.nodes().contains(node.id)).toList();
+    }
+
+    private boolean comparesAll(Node primary) {
+        return hasLostData(primary) && (isPromised(primary) || state.data.replication().counted() != null);
+    }
+
+    private boolean mayHaveData(Node node, Node primary) {
+        boolean member = node.shard().equals(primary.shard()) || named.contains(node.id);
+        return node == primary || (member && !node.ownsSlots() && !isForeign(node));
     }
 
     /** Whether the node is a redis-server or Valkey node. Such a node does not support {@code cluster-write-quorum}. */
@@ -105,6 +122,21 @@ final class Completeness {
     void begin() {
         askedMs = 0;
         answered.clear();
+        named.clear();
+    }
+
+    /** A heartbeat has arrived during the election in this epoch. */
+    void told(BusMessage.Heartbeat heartbeat, long epoch) {
+        for (GossipEntry entry : heartbeat.gossip()) {
+            if (entry.contestedEpoch() == epoch) {
+                named.add(entry.id());
+            }
+        }
+        for (PingExtension extension : heartbeat.extensions()) {
+            if (extension instanceof PingExtension.ShardMember(NodeId id)) {
+                named.add(id);
+            }
+        }
     }
 
     /** A node has sent a new message. It may answer the question for its offset. */
@@ -134,6 +166,7 @@ final class Completeness {
             compared.forEach(this::ask);
         }
         return hasLostData(primary) && hasNoMore(primary)
+                && (!comparesAll(primary) || named.stream().allMatch(id -> state.node(id) != null))
                 && compared.stream().allMatch(node -> answered.contains(node) && hasNoMore(node));
     }
 

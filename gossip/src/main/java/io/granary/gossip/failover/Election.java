@@ -1,9 +1,8 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.NodeFlag;
-import io.granary.gossip.ReplicaSettings;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.FailoverOrder;
 import io.granary.gossip.state.Link;
@@ -43,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>NO ACKNOWLEDGED WRITE IS LOST with {@code cluster-write-quorum majority}: see {@link Completeness}.
  *
- * <p>WHEN THE DATA IS TOO OLD. A replica does not stand if it has heard nothing from its primary for longer than
- * cluster-replica-validity-factor node timeouts, or has never completed a sync. It does not stand either if its primary is
+ * <p>WHEN THE DATA IS TOO OLD. A replica does not stand if {@link DataAge} forbids it. It does not stand either if its primary is
  * back after a crash with no less data than the replica has (see {@link StepDown}), except as a {@link StandIn}.
  */
 public final class Election {
@@ -105,6 +103,13 @@ public final class Election {
         if (candidacy != null) {
             candidacy.silentSiblings.remove(node);
             completeness.heard(node);
+        }
+    }
+
+    /** A heartbeat has arrived. The one before a vote has waited for a disk, so it need not be the sender's newest message. */
+    public void told(BusMessage.Heartbeat heartbeat) {
+        if (candidacy != null && candidacy.isAsking()) {
+            completeness.told(heartbeat, candidacy.epoch());
         }
     }
 
@@ -197,19 +202,8 @@ public final class Election {
         return manualFailover.order() != FailoverOrder.NONE;
     }
 
-    /**
-     * Whether the data is recent enough. The time until the failure was noticed does not count. Any age is recent enough if
-     * the primary has said that it has lost data.
-     */
     private boolean isFresh(Node primary) {
-        ReplicaSettings settings = state.settings.replicas();
-        ReplicationStatus own = state.data.replication();
-        long timeoutMs = state.settings.nodeTimeoutMs();
-        long silenceMs = own.silenceMs();
-        long ageMs = silenceMs > timeoutMs ? silenceMs - timeoutMs : silenceMs;
-        boolean fresh = settings.validityFactor() == 0
-                || own.synced() && primary.behind
-                || own.synced() && ageMs <= settings.pingPeriodMs() + timeoutMs * settings.validityFactor();
+        boolean fresh = DataAge.permitsElection(state, primary);
         if (!fresh) {
             complain(primary, "Disconnected from master for longer than allowed. "
                     + "Please check the 'cluster-replica-validity-factor' configuration option.");

@@ -338,6 +338,7 @@ public final class Gossip {
     }
 
     private void started() {
+        state.startedMs = state.nowMs;
         for (Node node : state.nodes()) {
             node.failedMs = state.nowMs;
             node.pingSentMs = node.pingSentMs == 0 ? 0 : state.nowMs;

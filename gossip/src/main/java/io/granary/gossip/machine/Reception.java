@@ -277,6 +277,7 @@ final class Reception {
             safety.answered(sender, header);
         }
         heartbeat.gossip().forEach(safety.unresolved()::heardOf);
+        election.told(heartbeat);
         grants(sender, heartbeat, news);
         if (answer && sure && comparison.informConfirmer(link, heartbeat)) {
             handOver.answered(sender, header);

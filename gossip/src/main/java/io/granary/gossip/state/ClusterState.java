@@ -45,6 +45,9 @@ public final class ClusterState {
     /** The time of the input at hand. */
     public long nowMs;
 
+    /** When this process has started. */
+    public long startedMs;
+
     /** The greatest epoch that was heard of. */
     public long currentEpoch;
 

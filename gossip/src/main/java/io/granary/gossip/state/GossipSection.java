@@ -28,6 +28,10 @@ public final class GossipSection {
     }
 
     GossipEntry entry(Node node) {
+        return entry(node, node.contestedEpoch);
+    }
+
+    private GossipEntry entry(Node node, long contestedEpoch) {
         boolean tls = state.settings.tlsCluster();
         return new GossipEntry(
                 node.id,
@@ -38,7 +42,7 @@ public final class GossipSection {
                 tls ? node.port : node.tlsPort,
                 node.busPort,
                 NodeFlag.bits(node.flags),
-                node.contestedEpoch);
+                contestedEpoch);
     }
 
     /** The contested nodes. A Granary node must know them whenever it receives a vote or a pledge of this node. */
@@ -46,6 +50,19 @@ public final class GossipSection {
         List<GossipEntry> entries = new ArrayList<>();
         if (receiver != null && receiver.newest != null) {
             state.contested().stream().limit(ENTRIES_LIMIT).forEach(node -> entries.add(entry(node)));
+        }
+        return entries;
+    }
+
+    /** As {@link #contested}. A repeated vote names the candidate's whole shard again, although some contests may be settled by then. */
+    List<GossipEntry> beforeVote(@Nullable Node candidate) {
+        List<GossipEntry> entries = contested(candidate);
+        if (candidate != null && candidate.newest != null) {
+            for (Node node : state.nodes()) {
+                if (node != candidate && node.contestedEpoch == 0 && !node.ownsSlots() && node.shard().equals(candidate.shard())) {
+                    entries.add(entry(node, state.currentEpoch));
+                }
+            }
         }
         return entries;
     }

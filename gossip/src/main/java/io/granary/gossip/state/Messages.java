@@ -422,7 +422,7 @@ public final class Messages {
      * before it.
      */
     public void vote(Link link, List<SlotGrant> grants) {
-        List<GossipEntry> unresolved = gossip.contested(link.node);
+        List<GossipEntry> unresolved = gossip.beforeVote(link.node);
         if (!unresolved.isEmpty() || !grants.isEmpty()) {
             List<PingExtension> told = grants.isEmpty() ? List.of() : withGrants(link, grants);
             sender.sendAfterSave(

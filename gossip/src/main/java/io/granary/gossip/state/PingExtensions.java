@@ -86,9 +86,13 @@ final class PingExtensions {
                 && (receiver.behind || state.data.isBehind() || primary != null && primary.behind);
     }
 
-    /** The other nodes in the shard of a primary that may have lost data. Its own nodes file may be too old to name them. */
+    /** The other nodes in the shard of a primary that may have lost data. That primary and its replicas may not know all of them. */
     List<Node> awaitedBy(@Nullable Node receiver) {
-        return receiver == null || !receiver.behind ? List.of() : state.nodes().stream()
+        if (receiver == null) {
+            return List.of();
+        }
+        boolean mayReplaceMe = state.data.isBehind() && receiver.primary == state.myself && receiver.newest != null;
+        return !receiver.behind && !mayReplaceMe ? List.of() : state.nodes().stream()
                 .filter(node -> node != state.myself && !node.ownsSlots() && node != receiver && node.shard().equals(receiver.shard()))
                 .toList();
     }

@@ -14,10 +14,11 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Set;
@@ -171,6 +172,18 @@ final class CompletenessTest {
         assertFalse(leads(), "the primary may have served since");
         primaryIsStillBehind();
         assertTrue(leads());
+    }
+
+    @Test
+    void aCandidateWaitsForAnUnknownMemberThatItsPrimaryNames() {
+        replicated(EPOCH);
+        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
+        primary.ping();
+        isElected();
+        primary.heartbeat(primary.link, MessageType.PONG, List.of(), List.of(new PingExtension.ShardMember(new NodeId("e".repeat(40)))));
+        answers(50, asked(), false);
+        primaryIsStillBehind();
+        assertFalse(leads());
     }
 
     private void primaryIsStillBehind() {

@@ -75,7 +75,8 @@ final class ClusterSettings {
                 TimeUnit.SECONDS.toMillis(number("repl-ping-replica-period")),
                 !configuration.choice("cluster-write-quorum").is("no"),
                 text("cluster-preferred-zone"),
-                priority());
+                priority(),
+                configuration.number("cluster-replica-validity-factor").isChosen());
     }
 
     private int priority() {
