@@ -57,6 +57,7 @@ import org.jspecify.annotations.Nullable;
 public final class Cluster implements ClusterServices, AutoCloseable {
 
     private final ClusterSettings settings;
+    private final Disk disk;
     private final boolean enabled;
     private final SocketMark mark;
     private final Endpoints endpoints;
@@ -105,6 +106,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         BooleanSetting clusterEnabled = configuration.flag("cluster-enabled");
         enabled = clusterEnabled.value();
         this.ending = ending;
+        this.disk = disk;
         settings = new ClusterSettings(configuration);
         mark = new SocketMark(configuration, log);
         endpoints = new Endpoints(configuration);
@@ -389,6 +391,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     /** For how long the present save of the nodes file has run; 0 if there is none. */
     public long diskWaitMs() {
         return driver == null ? 0 : driver.diskWaitMs();
+    }
+
+    /** The disk of the {@link #nodesFile}. */
+    public Disk disk() {
+        return disk;
     }
 
     public Path nodesFile() {

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.node.cluster.Cluster;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
@@ -53,6 +54,8 @@ public final class ClusterFormation implements AutoCloseable {
     private final Faults faults;
     private final SeedSurvey seeds;
     private final SeedPlaces places = new SeedPlaces();
+    private final SeedsFile file;
+    private final Rejoin rejoin = new Rejoin();
     private volatile @Nullable Thread thread;
     private volatile boolean underWay;
     private String heldUpBy = "";
@@ -60,7 +63,7 @@ public final class ClusterFormation implements AutoCloseable {
 
     /** {@code holdsKeys}: whether this node has data. */
     public ClusterFormation(
-            ClusterServices cluster, BooleanSupplier holdsKeys, NodeConnector nodes, Configuration configuration, Clock clock,
+            Cluster cluster, BooleanSupplier holdsKeys, NodeConnector nodes, Configuration configuration, Clock clock,
             NodeLog log, Faults faults) {
         this.cluster = cluster;
         this.holdsKeys = holdsKeys;
@@ -72,6 +75,7 @@ public final class ClusterFormation implements AutoCloseable {
         plan = new FormationPlan(settings, machine);
         announcedIp = configuration.text("cluster-announce-ip");
         seeds = new SeedSurvey(settings.seeds(), nodes, clock, faults.threads());
+        file = new SeedsFile(cluster.disk(), cluster.nodesFile(), settings, log);
         underWay = cluster.enabled() && !settings.seeds().isEmpty();
     }
 
@@ -103,6 +107,7 @@ public final class ClusterFormation implements AutoCloseable {
 
     private void run(BooleanSupplier inSync) {
         try {
+            places.restore(file.load());
             form();
             if (!machine.isEmpty()) {
                 awaitService(inSync);
@@ -123,7 +128,10 @@ public final class ClusterFormation implements AutoCloseable {
         while (true) {
             List<FormationPlan.Standing> known = FormationPlan.standings(cluster.view());
             List<SeedReport> reports = survey();
-            Step step = plan.next(cluster.view(), reports);
+            List<SeedReport.Told> strangers = rejoin.strangers(cluster.view(), reports);
+            strangers.forEach(seed -> meet(FormationPlan.place(seed), null));
+            Step step = strangers.isEmpty() ? plan.next(cluster.view(), reports)
+                    : new Step.Wait("the other seeds have forgotten this node, so it meets them again");
             if (step instanceof Step.Done(String what)) {
                 log.notice("This node is part of the cluster: " + what);
                 return;
@@ -143,8 +151,8 @@ public final class ClusterFormation implements AutoCloseable {
     private void awaitService(BooleanSupplier inSync) throws InterruptedException {
         Predicate<ClusterView> serves = view -> view.ok() && (view.myself().isPrimary() || inSync.getAsBoolean());
         while (!serves.test(cluster.await(serves, LOOK_MS))) {
-            if (lacksMembers(cluster.view())) {
-                findMembers(survey());
+            if (needsSurvey(cluster.view())) {
+                checkSeeds();
             }
         }
     }
@@ -227,6 +235,7 @@ public final class ClusterFormation implements AutoCloseable {
         List<SeedReport> reports = seeds.ask();
         learnOwnAddress(reports);
         places.note(reports);
+        file.save(places.text(cluster.view()));
         return reports;
     }
 
@@ -250,12 +259,20 @@ public final class ClusterFormation implements AutoCloseable {
      */
     private void lookAfterMembers() throws InterruptedException {
         while (true) {
-            cluster.await(ClusterFormation::lacksMembers, Long.MAX_VALUE);
+            cluster.await(this::needsSurvey, Long.MAX_VALUE);
             long looksBetween = 1;
-            while (lacksMembers(cluster.await(view -> !lacksMembers(view), LOOK_MS * looksBetween))) {
+            while (needsSurvey(cluster.await(view -> !needsSurvey(view), LOOK_MS * looksBetween))) {
                 looksBetween = Math.min(LOOKS_BETWEEN_SURVEYS_MOST, looksBetween + 1);
-                findMembers(survey());
+                checkSeeds();
             }
+        }
+    }
+
+    private void checkSeeds() throws InterruptedException {
+        List<SeedReport> reports = survey();
+        findMembers(reports);
+        if (!rejoin.strangers(cluster.view(), reports).isEmpty()) {
+            form();
         }
     }
 
@@ -264,8 +281,8 @@ public final class ClusterFormation implements AutoCloseable {
         places.retired(cluster.view()).forEach(this::forget);
     }
 
-    private static boolean lacksMembers(ClusterView view) {
-        return view.nodes().stream().anyMatch(FormationPlan::isLost);
+    private boolean needsSurvey(ClusterView view) {
+        return !rejoin.isSettled() || view.nodes().stream().anyMatch(FormationPlan::isLost);
     }
 
     /** Stops the thread. Call this before the data is freed. */

@@ -337,7 +337,7 @@ final class FormationPlan {
         return new Step.Place(node.ip(), node.knownPort(), node.busPort());
     }
 
-    private static Step.Place place(Told seed) {
+    static Step.Place place(Told seed) {
         return new Step.Place(seed.ip(), seed.port(), seed.self().busPort());
     }
 
