@@ -35,6 +35,10 @@ final class PrimaryContact {
         counted = null;
     }
 
+    String session() {
+        return session;
+    }
+
     /** This node becomes a primary. It keeps what its last primary has told it. */
     void end() {
         everLinked = false;

@@ -393,11 +393,14 @@ public final class Replication implements AutoCloseable {
         boolean demoted = !isReplica();
         CompletableFuture<Void> earlier = turnAway();
         boolean renamed = demoted && dataset.demoted();
-        String session = ids.randomName();
-        contact.begin(session);
+        // a primary with a new address is the same primary, so this replica still knows which replicas count
+        ReplicationClient former = following;
+        if (former == null || nodeId == null || !former.isTo(nodeId)) {
+            contact.begin(ids.randomName());
+        }
         handOver = told;
         ReplicationClient next = new ReplicationClient(
-                this, dataset, host, port, nodeId, told != null, session, connector, executor, settings, log);
+                this, dataset, host, port, nodeId, told != null, contact.session(), connector, executor, settings, log);
         following = next;
         state = new ReplicationState(host, port, LinkPhase.CONNECT);
         settings.follows(state);
@@ -543,20 +546,25 @@ public final class Replication implements AutoCloseable {
         }
     }
 
+    /** The link to the primary's former address may report its last changes late. The next link opens only after that. */
+    private boolean isOfThisSession(ReplicationClient by) {
+        return following != null && by.session().equals(contact.session());
+    }
+
     synchronized void replacing(ReplicationClient by) {
-        if (following == by) {
+        if (isOfThisSession(by)) {
             contact.replacing();
         }
     }
 
     synchronized void loaded(ReplicationClient by, long silentMs) {
-        if (following == by) {
+        if (isOfThisSession(by)) {
             contact.loaded(silentMs);
         }
     }
 
     synchronized void counted(ReplicationClient by, CountedReplicas replicas) {
-        if (following == by) {
+        if (isOfThisSession(by)) {
             contact.told(replicas);
         }
     }

@@ -102,6 +102,15 @@ final class ReplicationClient implements LinkOwner {
         return host.equals(otherHost) && port == otherPort && Objects.equals(nodeId, otherNodeId);
     }
 
+    /** Whether this object follows that node, at any address. */
+    boolean isTo(String otherNodeId) {
+        return otherNodeId.equals(nodeId);
+    }
+
+    String session() {
+        return session;
+    }
+
     /** Stops following the primary. The result is complete when the link and its threads have ended. */
     CompletableFuture<Void> stop() {
         PrimaryLink open;
