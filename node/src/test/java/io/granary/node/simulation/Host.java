@@ -237,6 +237,15 @@ public final class Host {
         }
     }
 
+    /** The open connections with other nodes deliver nothing for this time, as during TCP's retransmission backoff. New ones work. */
+    public void stallConnections(long ms) {
+        for (Endpoint endpoint : endpoints) {
+            if (endpoint instanceof TcpSocket socket) {
+                socket.stallUntil(scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(ms));
+            }
+        }
+    }
+
     /** Whether new connections with other nodes have to wait from now on, as after a firewall has filled its table. Open ones go on. */
     public void dropHandshakes(boolean on) {
         dropsHandshakes = on;

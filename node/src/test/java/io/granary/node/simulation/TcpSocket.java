@@ -30,6 +30,7 @@ final class TcpSocket extends Endpoint {
     private int unread;
     private boolean inputEnded;
     private boolean outputEnded;
+    private long stalledUntilNanos;
     /** Why the connection is broken; null while it is not. */
     private String failure;
 
@@ -179,13 +180,20 @@ final class TcpSocket extends Endpoint {
 
     private void deliver() {
         while (!outgoing.isEmpty()) {
-            long leftNanos = outgoing.element().dueNanos - network.scheduler().nowNanos();
+            long leftNanos = Math.max(outgoing.element().dueNanos, stalledUntilNanos) - network.scheduler().nowNanos();
             boolean passes = host.reaches(remoteHost) && (peer != null || mayShakeHands());
             if (leftNanos > 0 || !passes) {
                 network.scheduler().after(leftNanos > 0 ? leftNanos : network.retransmissionNanos(), this::deliver);
                 return;
             }
             outgoing.remove().arrival.run();
+        }
+    }
+
+    void stallUntil(long nanos) {
+        if (peer != null && isBetweenNodes()) {
+            stalledUntilNanos = nanos;
+            peer.stalledUntilNanos = nanos;
         }
     }
 
