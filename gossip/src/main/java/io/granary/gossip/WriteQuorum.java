@@ -44,8 +44,9 @@ public final class WriteQuorum {
     private final Map<NodeId, String> sessions = new HashMap<>();
     /** The replicas that have counted for this primary and still follow it, including the excluded ones. */
     private final Set<NodeId> members = new HashSet<>();
-    /** The members that have had a session with this primary. It has inherited the others. */
+    /** The members that this primary has reached in a session, since the voters last changed. */
     private final Set<NodeId> joined = new HashSet<>();
+    private long votersVersion;
     private boolean active;
     private Set<NodeId> told = Set.of();
     private long toldEpoch;
@@ -233,17 +234,25 @@ public final class WriteQuorum {
         return left >= Math.max(around.fewestCounted(), around.countsOtherZones() || keepsTwoCopies() ? 1 : 0) ? silent : Set.of();
     }
 
-    /** A replica that a new primary has inherited is a member only while it is reachable, so that a forced failover ends an outage. */
+    /** Only a replica that has {@link #joined} stays a member while it is unreachable. So forced failovers and voters end an outage. */
     private void updateMembers(ClusterView view) {
+        if (votersVersion != view.voters().list().version()) {
+            votersVersion = view.voters().list().version();
+            joined.clear();
+        }
+        sessions.keySet().stream().filter(node -> isReachable(view.node(node))).forEach(joined::add);
         Set<NodeId> counted = sets.nodes();
-        joined.addAll(sessions.keySet());
         members.addAll(counted);
         members.removeIf(node -> {
             NodeView known = view.node(node);
-            return known == null || !(counted.contains(node) || follows(view, known))
-                    || (!joined.contains(node) && (known.is(NodeFlag.PFAIL) || known.is(NodeFlag.FAIL)));
+            boolean belongs = known != null && (counted.contains(node) || follows(view, known));
+            return !belongs || (!joined.contains(node) && !isReachable(known));
         });
         joined.retainAll(members);
+    }
+
+    private static boolean isReachable(@Nullable NodeView node) {
+        return node != null && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL);
     }
 
     private void leave(ClusterView view, List<Follower> followers) {
