@@ -57,6 +57,9 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
+    /** The {@code replica-priority} of this node. */
+    long priority();
+
     /** Whether this node has no memory for further changes. */
     boolean isFull();
 

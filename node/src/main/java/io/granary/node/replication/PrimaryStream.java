@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.gossip.CountedReplicas;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.node.dispatch.StreamException;
 import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.network.PrimaryConnector;
@@ -42,6 +43,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private volatile boolean toldAlways;
     private long toldMaxMemory;
     private long toldStallMs;
+    private long toldPriority = ReplicaPriority.DEFAULT;
     private long toldOffset;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
@@ -103,6 +105,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         if (stallMs != toldStallMs) {
             toldStallMs = stallMs;
             words = Stream.concat(Stream.of(words), Stream.of("DISK-STALL", Long.toString(stallMs))).toArray(String[]::new);
+        }
+        long priority = owner.priority();
+        if (priority != toldPriority) {
+            toldPriority = priority;
+            words = Stream.concat(Stream.of(words), Stream.of("PRIORITY", Long.toString(priority))).toArray(String[]::new);
         }
         // release 0.4.0 finds this pair only at the end
         long maxMemory = owner.maxMemory();

@@ -389,6 +389,11 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
+    public long priority() {
+        return settings.priority();
+    }
+
+    @Override
     public boolean isFull() {
         return replication.isFull();
     }

@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.snapshot.RdbForm;
 import io.granary.slots.command.FeatureLevel;
@@ -39,6 +40,7 @@ final class ReplicaCapabilities {
     private volatile int databases = 1;
     private volatile long maxMemory;
     private volatile long diskStallMs;
+    private volatile int priority = ReplicaPriority.DEFAULT;
     private volatile WriteQuorum.@Nullable Follower identity;
 
     /** The address that the replica has announced; empty if it has announced none. */
@@ -149,6 +151,15 @@ final class ReplicaCapabilities {
 
     void maxMemory(long bytes) {
         maxMemory = Math.max(0, bytes);
+    }
+
+    /** The {@code replica-priority} that the replica has told. Redis and Valkey tell none. */
+    int priority() {
+        return priority;
+    }
+
+    void priority(long told) {
+        priority = Math.clamp(told, 0, Integer.MAX_VALUE);
     }
 
     /** As {@link ReplicaFitness#diskStallMs}. */

@@ -297,6 +297,8 @@ public final class ReplicaCommands {
                         link.terms().maxMemory(call.integerArg(i + 1));
                     } else if (call.is(i, "DISK-STALL")) {
                         link.terms().diskStallMs(call.integerArg(i + 1));
+                    } else if (call.is(i, "PRIORITY")) {
+                        link.terms().priority(call.integerArg(i + 1));
                     }
                 }
             } catch (CommandException _) {

@@ -16,8 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param node null outside a cluster, and for a replica of Redis or Valkey, which does not tell its primary who it is
  * @param maxMemory 0 if it has no limit, or has not told it
  * @param diskStallMs its longest recent wait for its disk; 0 if there was none, and {@link Long#MAX_VALUE} if it cannot write its files
+ * @param toldPriority the priority in its acknowledgements, which counts only without {@code node}
  */
-public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs) {
+public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs, int toldPriority) {
+
+    /** Of a replica that has told no priority. */
+    public ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs) {
+        this(node, maxMemory, diskStallMs, ReplicaPriority.DEFAULT);
+    }
 
     /** Why a replica should not take over, the most harmless reason first. */
     public enum Objection {
@@ -79,11 +85,11 @@ public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskS
 
     /** Writers wait so that a failover loses little. They gain nothing from a replica that the operator keeps for another purpose. */
     boolean maySlowWriters() {
-        return node == null || ReplicaPriority.isMeantToTakeOver(node.priority(), node.flags());
+        return node == null ? toldPriority != ReplicaPriority.NEVER : ReplicaPriority.isMeantToTakeOver(node.priority(), node.flags());
     }
 
     public int priority() {
-        return node == null ? ReplicaPriority.DEFAULT : node.priority();
+        return node == null ? toldPriority : node.priority();
     }
 
     private boolean is(NodeFlag flag) {

@@ -145,7 +145,8 @@ public final class Replicas {
         WriteQuorum.Follower identity = link.identity();
         ClusterView cluster = view.get();
         return new ReplicaFitness(
-                identity == null || cluster == null ? null : cluster.node(identity.node()), link.maxMemory(), link.terms().diskStallMs());
+                identity == null || cluster == null ? null : cluster.node(identity.node()), link.maxMemory(), link.terms().diskStallMs(),
+                link.terms().priority());
     }
 
     /** Why a replica should not replace this node, which has been waiting for its own disk for so long. */

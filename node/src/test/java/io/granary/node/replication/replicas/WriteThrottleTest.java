@@ -4,15 +4,21 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.OneRequest;
 import io.granary.node.problem.Reported;
+import io.granary.node.simulation.Cable;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.io.TempDir;
 
 /** For which replicas a primary slows its writers down. */
 class WriteThrottleTest {
@@ -56,8 +62,12 @@ class WriteThrottleTest {
             }
         }
 
-        /** Writes up to 16 MB in a second. */
         void write(int seconds) {
+            write(client, seconds);
+        }
+
+        /** Writes up to 16 MB in a second. */
+        static void write(Connection client, int seconds) {
             String value = "x".repeat(MB / 8);
             for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds); System.nanoTime() - end < 0; ) {
                 long next = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(8);
@@ -141,6 +151,28 @@ class WriteThrottleTest {
             shard.client.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(member.port()));
             LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(5));
             shard.assertOutrun();
+        }
+    }
+
+    @Simulated
+    void outsideAClusterAReplicaWithPriorityZeroSlowsNoClient(@TempDir Path folders) throws IOException {
+        List<String> directives = List.of("--save", "", "--repl-diskless-sync-delay", "0");
+        try (SimulatedServer primary = new SimulatedServer(folders, directives);
+                SimulatedServer replica = new SimulatedServer(folders, directives)) {
+            primary.start();
+            replica.startWith("--replica-priority", "0", "--replicaof", "127.0.0.1", Integer.toString(primary.port()));
+            Cable line = new Cable();
+            line.bytesPerSecond(2 * MB);
+            primary.host().route(replica.host(), line);
+            try (Connection client = primary.connect()) {
+                assertThat(client.ask("WAIT", "1", "5000").text()).isEqualTo("1");
+                Shard.write(client, 1);
+                assertThat(info(client, "repl_throttled_ms")).isEqualTo("0");
+
+                OneRequest.cli(replica.port(), "CONFIG", "SET", "replica-priority", "1");
+                Shard.write(client, 2);
+                assertThat(info(client, "repl_throttled_ms")).isNotEqualTo("0");
+            }
         }
     }
 
