@@ -129,7 +129,8 @@ public final class Node implements Server {
                 configuration));
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
-        ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
+        ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients),
+                new LastReplies(clients.registry(), entrances, loops, base.clock()));
         problems = new NodeProblems(parts, files, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);

@@ -19,7 +19,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Prepares a node for its shutdown. First the node pauses writes, so that it acknowledges no write that is neither saved nor on
- * a replica. Then the replicas catch up, and the node saves its data. If a step fails, the node resumes writes and stays up.
+ * a replica. Then the replicas catch up, the node saves its data, and the clients get their pending replies. If a step fails, the node
+ * resumes writes and stays up.
  */
 final class ShutdownSequence {
 
@@ -28,6 +29,8 @@ final class ShutdownSequence {
      * well.
      */
     private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long the shutdown waits for pending replies, unless {@code shutdown-timeout} is shorter. */
+    private static final long REPLIES_SECONDS = 5;
 
     private final NodeCondition condition;
     private final PauseBarrier barrier;
@@ -42,12 +45,14 @@ final class ShutdownSequence {
     private final Replicas replicas;
     private final Succession succession;
     private final FailoverBeforeShutdown failover;
+    private final LastReplies lastReplies;
     /** The end of the wait for replicas, in the clock's nanoseconds. Valid only while {@link #waits} is set. */
     private long deadlineNanos;
     private volatile boolean waits;
 
     /** @param hasStandaloneClients whether clients use a standalone server that this node serves */
-    ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients) {
+    ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients, LastReplies lastReplies) {
+        this.lastReplies = lastReplies;
         Foundation base = node.base();
         condition = base.condition();
         barrier = node.storage().pauseBarrier();
@@ -90,11 +95,22 @@ final class ShutdownSequence {
             // with this node after a restart.
             replicas.holdPings(true);
             if (save(wish)) {
+                deliverReplies(wish);
                 return true;
             }
             replicas.holdPings(false);
         }
         return goOn();
+    }
+
+    private void deliverReplies(Shutdown.Wish wish) {
+        if (wish.hurried() || shutdown.isFailed()) {
+            return;
+        }
+        int clients = lastReplies.deliver(TimeUnit.SECONDS.toNanos(Math.min(REPLIES_SECONDS, patienceSeconds.value())));
+        if (clients > 0) {
+            log.warning("Shutting down although " + clients + " clients have pending replies");
+        }
     }
 
     private boolean goOn() {

@@ -109,6 +109,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         openNanos = clock.nanos();
         history.onDropped(this::dataReplaced);
         history.onMore(this::streamed);
+        history.forFiles().onAdvance(this::wake);
         snapshots.onEnd(this::wake);
         settings.onEnabled(this::enabledChanged);
         settings.onSync(state::progressed);

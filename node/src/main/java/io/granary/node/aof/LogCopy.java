@@ -90,6 +90,11 @@ final class LogCopy {
         return from.behind();
     }
 
+    /** Whether the log has unread bytes that may be written now. */
+    boolean hasWritable() {
+        return log.forFiles().end() > from.offset();
+    }
+
     /** Whether the file contains the log up to this offset. */
     boolean reaches(long offset) {
         return begun && batch.isEmpty() && from.offset() >= offset;

@@ -315,7 +315,7 @@ final class LogWriter implements AutoCloseable {
         resting = true;
         // the order matters: an event loop does not wake this thread while it waits for more clients, but its writes are seen below
         long gathering = gatheringNanos();
-        boolean more = now != null && !failure.lasts() && !syncs.holding() && now.behind() > 0 && log.offset() <= end.getAsLong();
+        boolean more = now != null && !failure.lasts() && !syncs.holding() && now.hasWritable() && log.offset() <= end.getAsLong();
         long nanos = gathering > 0 || more ? gathering : Math.max(1, restNanos(now));
         if (nanos > 0) {
             LockSupport.parkNanos(nanos);
@@ -400,7 +400,7 @@ final class LogWriter implements AutoCloseable {
         // read this first, because a client appends its write before it begins to wait
         long waiting = waits.getAsLong();
         // the order matters: the end and the next file are set before the log grows beyond them
-        long to = Math.min(log.offset(), end.getAsLong());
+        long to = Math.min(log.forFiles().end(), end.getAsLong());
         LogCopy after = next;
         if (after != null) {
             to = Math.min(to, after.begin());

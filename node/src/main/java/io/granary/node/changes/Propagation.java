@@ -89,6 +89,16 @@ public final class Propagation implements UnitLog {
     }
 
     @Override
+    public Runnable hold(boolean alsoFromFiles) {
+        return history.hold(alsoFromFiles);
+    }
+
+    @Override
+    public void awaitHolds() throws InterruptedException {
+        history.awaitHolds();
+    }
+
+    @Override
     public void wake() {
         history.wake();
     }

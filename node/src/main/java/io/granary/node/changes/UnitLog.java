@@ -59,6 +59,21 @@ public interface UnitLog {
         return 0;
     }
 
+    /**
+     * Keeps all that is appended from now on from the replicas, until the result runs. It may run more than once, on any thread.
+     *
+     * @param alsoFromFiles whether the append-only file and snapshots wait, too
+     */
+    default Runnable hold(boolean alsoFromFiles) {
+        // A log without readers has nothing to hold back.
+        return () -> { };
+    }
+
+    /** Waits for the end of the present holds that apply to files. Not for an event loop, or a thread that holds the lock of a slot. */
+    default void awaitHolds() throws InterruptedException {
+        // A log without readers has no holds.
+    }
+
     /** Tells the readers of the log that it has grown. Called once for many units, while no lock is held. */
     void wake();
 }

@@ -45,13 +45,14 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private final ClientSums.Summand summand;
     private final UnfinishedRequest unfinished = new UnfinishedRequest();
     private final Pushes pushes = new Pushes(this);
+    private final PopReplies popReplies = new PopReplies(this);
     private final LastRequests lastRequests = new LastRequests(this);
 
     private @Nullable ChannelHandlerContext context;
     private @Nullable SessionInput input;
     private @Nullable SessionOutput output;
     private volatile boolean closing;
-    /** Whether further requests wait until the client has read its replies, because memory is low. */
+    /** Whether further requests wait until the client has read its replies: memory is low, or the next request is a pop. */
     private boolean behind;
     private boolean closeAfterReply;
     private boolean scriptsMayWrite = true;
@@ -139,6 +140,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         registry().remove(this);
         suspension.gone();
         suspension.breakOff();
+        popReplies.release();
         if (follower() != null) {
             follower().gone();
         }
@@ -246,6 +248,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         long size = replies.size();
         if (size > 0 && (suspension.withholds() || answers.mustWait())) {
             suspension.withhold(replies);
+            popReplies.withheld();
             summand.countState();
             answers.clear();
             return;
@@ -266,7 +269,10 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
             }
             replies.reuse();
         }
-        if (closeAfterReply) {
+        if (popReplies.holdsLog() && !suspension.withholds()) {
+            popReplies.sent();
+        }
+        if (closeAfterReply && !suspension.withholds()) {
             closeAfterReply = false;
             context().writeAndFlush(context().alloc().buffer(0)).addListener(_ -> disconnect());
         }
@@ -275,6 +281,16 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     /** Whether the connection is open. From any thread. */
     public boolean isConnected() {
         return context().channel().isActive();
+    }
+
+    /** Whether the client has closed its side of the connection, or the whole connection. */
+    public boolean hasClosedInput() {
+        return lastRequests.begun();
+    }
+
+    /** Whether replies are withheld, or wait for the socket. From any thread. */
+    public boolean hasPendingReplies() {
+        return isConnected() && (suspension.withholds() || outputBytes() > 0);
     }
 
     /** Whether no client reads replies on this connection. */
@@ -312,6 +328,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         countSent(bytes);
         output().send(replies);
         sent(bytes);
+        popReplies.sent();
     }
 
     /** Called after a flush. One turn of an event loop can fill the sockets of many clients, so housekeeping would come too late. */
@@ -329,7 +346,12 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
             return;
         }
         output().limitSocket();
-        if (waiting > 0) {
+        awaitSocket();
+    }
+
+    /** Lets further requests wait until the socket has taken the replies so far. */
+    public void awaitSocket() {
+        if (!behind && outputBytes() > 0) {
             behind = true;
             output().whenSent(() -> onLoop(() -> {
                 behind = false;
@@ -405,15 +427,21 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         onLoop(this::depart);
     }
 
-    private void depart() {
+    /** Ends the session when each request that has run is answered. */
+    void depart() {
         if (closing) {
             return;
         }
         suspension.depart();
-        if (elsewhere == null || lastRequests.begun() || follower() != null) {
+        if (lastRequests.alone() || follower() != null || (elsewhere == null && !lastRequests.begun())) {
             close();
         } else if (suspension.ends()) {
-            elsewhere.accept(this);
+            if (elsewhere == null || lastRequests.begun()) {
+                closeAfterReply();
+                flush();
+            } else {
+                elsewhere.accept(this);
+            }
         }
     }
 
@@ -537,6 +565,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     /** The last request, while only a part of it has arrived. */
     public UnfinishedRequest unfinished() {
         return unfinished;
+    }
+
+    /** The hold on the log for the client's pops. On the session's event loop. */
+    public PopReplies popReplies() {
+        return popReplies;
     }
 
     /** Sends the client messages that are not replies. */

@@ -2,6 +2,7 @@ package io.granary.node.client;
 
 import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -23,12 +24,18 @@ public final class Farewell extends ChannelInboundHandlerAdapter {
     private static final int TIMEOUT_SECONDS = 10;
 
     private final String lastReply;
-    private boolean allSent;
+    private volatile boolean allSent;
     private boolean inputEnded;
 
     /** Creates the handler. {@code lastReply} has the format of the protocol, and is empty for none. */
     public Farewell(String lastReply) {
         this.lastReply = lastReply;
+    }
+
+    /** Whether a connection is closed, or its socket has taken the last reply. From any thread. */
+    public static boolean isOver(Channel channel) {
+        Farewell farewell = channel.pipeline().get(Farewell.class);
+        return !channel.isActive() || (farewell != null && farewell.allSent);
     }
 
     @Override

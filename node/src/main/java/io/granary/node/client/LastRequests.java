@@ -1,5 +1,7 @@
 package io.granary.node.client;
 
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -56,12 +58,21 @@ final class LastRequests {
 
     /** The client has closed its side of the connection. */
     void inputEnded() {
-        if (session.follower() != null || session.monitor() || session.suspension().endsWithInput()) {
+        Command<?> last = session.profile().lastCommand();
+        boolean blocked = session.suspension().endsWithInput();
+        // another event loop may just have served a blocked write
+        boolean owesReply = session.suspension().withholds()
+                || (last != null && last.is(CommandFlag.BLOCKING) && last.is(CommandFlag.WRITE));
+        if (session.follower() != null || session.monitor() || (blocked && !owesReply)) {
             session.close();
             return;
         }
         stage = Stage.HALF_CLOSED;
-        session.goOn();
+        if (blocked) {
+            session.depart();
+        } else {
+            session.goOn();
+        }
         if (session.channel().isOpen()) {
             closeLater();
         }

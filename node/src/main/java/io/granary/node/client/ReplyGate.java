@@ -143,15 +143,19 @@ public final class ReplyGate {
 
     /** Decides on withheld replies. See {@link #open}. */
     public Verdict verdict(int term, long offset) {
+        return verdict(term, offset, false);
+    }
+
+    private Verdict verdict(int term, long offset, boolean outlastTimeouts) {
         boolean safe = isSafe(offset);
-        WriteLease.Verdict leased = lease.verdict(term);
+        WriteLease.Verdict leased = lease.verdict(term, outlastTimeouts);
         if (leased == WriteLease.Verdict.REFUSE) {
             return new Verdict.Refuse(lease.refusal());
         }
         if (safe || lease.isKept(term) && (isInFile(offset) || lease.isReplaced(term))) {
             return leased == WriteLease.Verdict.SEND ? new Verdict.Send() : new Verdict.Wait();
         }
-        String reason = reason(offset);
+        String reason = outlastTimeouts ? null : reason(offset);
         return reason == null ? new Verdict.Wait() : new Verdict.Refuse(reason);
     }
 
@@ -165,16 +169,16 @@ public final class ReplyGate {
      * Otherwise the successor may have been elected before, while this node was stalled, and have acknowledged other writes.
      */
     Verdict verdict(WithheldReplies replies) {
-        Verdict verdict = verdict(replies.term(), replies.offset());
+        Verdict verdict = verdict(replies.term(), replies.offset(), replies.outlastTimeouts());
         return !replies.hadLease() && lease.isKept(replies.term()) ? new Verdict.Refuse(Unconfirmed.WITHOUT_LEASE) : verdict;
     }
 
     /** Lets the client wait for the lease, in whose term its requests have run; false if replies do not need it any more. */
-    public boolean awaitsLease(ClientSession session, int term) {
-        if (lease.verdict(term) != WriteLease.Verdict.WAIT || !lease.suspends(session)) {
+    boolean awaitsLease(ClientSession session, WithheldReplies replies) {
+        if (lease.verdict(replies.term(), replies.outlastTimeouts()) != WriteLease.Verdict.WAIT || !lease.suspends(session)) {
             return false;
         }
-        if (lease.verdict(term) != WriteLease.Verdict.WAIT) {
+        if (lease.verdict(replies.term(), replies.outlastTimeouts()) != WriteLease.Verdict.WAIT) {
             // since a moment ago, when this client did not wait yet
             session.suspension().leaseChanged();
         }
@@ -188,6 +192,12 @@ public final class ReplyGate {
     void waiting() {
         onWaiting.run();
         onWaitingForReplicas.run();
+    }
+
+    /** Whether any reply waits for the log. A client that is gone still counts in the first call. From any thread. */
+    public boolean withholdsAny() {
+        wake();
+        return !queues.stream().allMatch(ReplyQueue::isEmpty);
     }
 
     /** How often a client has begun to wait until the log is safe for a confirmed reply, since the start. From any thread. */
@@ -236,6 +246,11 @@ public final class ReplyGate {
     public void atReplicas(long offset) {
         atReplicas = offset;
         wake();
+    }
+
+    /** Whether the required replicas cannot be reached. */
+    public boolean lacksReplicas() {
+        return lacksReplicas;
     }
 
     /** Sets whether the required replicas cannot be reached. Replies that wait for them then become an error. */

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The clients of one event loop whose replies wait until the replication log is safe. They are released in the order in which
  * their commands ran, so no client waits for a later change than the last one before its command. Replies that need only the file have a
- * queue of their own, because the others may also need replicas.
+ * queue of their own, because the others may also need replicas. So do replies that outlast timeouts, which would delay the errors
+ * of the others.
  */
 public final class ReplyQueue {
 
@@ -16,6 +17,7 @@ public final class ReplyQueue {
     /** By the event loop alone. */
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final ArrayDeque<Waiting> readers = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> outlasting = new ArrayDeque<>();
     private final Runnable release = this::release;
     private final Runnable ask = this::ask;
     private volatile @Nullable EventLoop loop;
@@ -35,16 +37,14 @@ public final class ReplyQueue {
         this.gate = gate;
     }
 
-    /**
-     * Adds a client whose replies wait until the log is safe up to an offset. On the client's event loop.
-     *
-     * @param term the term of the lease in which its requests ran
-     * @param confirms whether the replies need the lease and the replicas, too
-     */
-    public void add(ClientSession session, int term, long offset, boolean confirms) {
+    /** Adds a client whose replies wait until the log is safe. On the client's event loop. */
+    void add(ClientSession session, WithheldReplies replies) {
+        int term = replies.term();
+        long offset = replies.offset();
+        boolean confirms = replies.needConfirmation();
         EventLoop own = session.channel().eventLoop();
         loop = own;
-        (confirms ? waiting : readers).add(new Waiting(session, term, offset));
+        (!confirms ? readers : replies.outlastTimeouts() ? outlasting : waiting).add(new Waiting(session, term, offset));
         any = true;
         waits = waits + (confirms ? 1 : 0);
         if (!asks) {
@@ -60,6 +60,11 @@ public final class ReplyQueue {
     /** How often a client has begun to wait here for a confirmed reply. From any thread. */
     long waits() {
         return waits;
+    }
+
+    /** From any thread. */
+    boolean isEmpty() {
+        return !any;
     }
 
     private void ask() {
@@ -79,7 +84,8 @@ public final class ReplyQueue {
         woken.set(false);
         release(readers);
         release(waiting);
-        any = !waiting.isEmpty() || !readers.isEmpty();
+        release(outlasting);
+        any = !waiting.isEmpty() || !readers.isEmpty() || !outlasting.isEmpty();
     }
 
     private void release(ArrayDeque<Waiting> queue) {

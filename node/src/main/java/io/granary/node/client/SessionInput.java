@@ -1,5 +1,7 @@
 package io.granary.node.client;
 
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -148,11 +150,17 @@ final class SessionInput {
         }
         Channel channel = session.channel();
         boolean taken = !session.suspension().suspended()
-                || session.suspension().awaitsReply() && waiting.size() < READ_AHEAD_BYTES;
+                || ((session.suspension().awaitsReply() || isPopping()) && waiting.size() < READ_AHEAD_BYTES);
         boolean read = taken && !session.closing() && (channel.isWritable() || session.follower() != null);
         if (channel.config().isAutoRead() != read && !session.closing()) {
             channel.config().setAutoRead(read);
         }
+    }
+
+    /** Only a read shows that the client of a delayed pop has closed the connection. */
+    private boolean isPopping() {
+        Command<?> last = session.profile().lastCommand();
+        return last != null && last.is(CommandFlag.POP) && !session.hasClosedInput();
     }
 
     /** A client that is still sending a request gets the reason. */

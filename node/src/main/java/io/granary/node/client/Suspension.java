@@ -28,7 +28,7 @@ public final class Suspension {
     private final ReplyWriter writer;
     private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
     private volatile @Nullable BlockedClient blocked;
-    private @Nullable WithheldReplies withheld;
+    private volatile @Nullable WithheldReplies withheld;
     private @Nullable Preparation preparation;
     private @Nullable Progress progress;
     /** The request of a blocked client that continues at another node; empty if the client was not blocked. */
@@ -232,7 +232,7 @@ public final class Suspension {
      */
     boolean ends() {
         BlockedClient waiting = blocked;
-        if (withheld != null || waiting == null) {
+        if (waiting == null) {
             return withheld == null;
         }
         byte[] request = waiting.withdraw();
@@ -247,7 +247,7 @@ public final class Suspension {
             session.replyMode(ReplyMode.SKIP_NEXT);
         }
         session.continueRequest(TimeUnit.NANOSECONDS.toMillis(session.registry().clock().nanos() - waiting.begunNanos()));
-        return true;
+        return withheld == null;
     }
 
     /** Takes a request back that could not run here, so that the next node runs it. */
@@ -290,7 +290,7 @@ public final class Suspension {
     /** Keeps the replies that were just written until the gate releases them. */
     void withhold(ReplyBuffer replies) {
         WithheldReplies earlier = withheld;
-        WithheldReplies all = earlier == null ? new WithheldReplies(answers.term()) : earlier;
+        WithheldReplies all = earlier == null ? new WithheldReplies(answers.term(), session.standalone()) : earlier;
         withheld = all;
         all.take(replies, session.channel().alloc(), answers);
         reasons.add(Reason.WITHHELD);
@@ -312,8 +312,8 @@ public final class Suspension {
     }
 
     private void await(WithheldReplies replies) {
-        if (!replies.needConfirmation() || !answers.gate().awaitsLease(session, replies.term())) {
-            answers.queue().add(session, replies.term(), replies.offset(), replies.needConfirmation());
+        if (!replies.needConfirmation() || !answers.gate().awaitsLease(session, replies)) {
+            answers.queue().add(session, replies);
         }
     }
 
@@ -363,15 +363,13 @@ public final class Suspension {
 
     /**
      * Replaces each withheld reply by the error. If the client has turned off some replies, it could not tell which requests
-     * the errors belong to, so its connection is closed instead. The connection of a client of the standalone server is also closed if
-     * the lease is lost or a read is refused: to this client, the server has failed. So is that of a reader with a cache, which may miss
-     * an invalidation.
+     * the errors belong to, so its connection is closed instead. The connection of a client of the standalone server is also closed: to
+     * this client, the server has failed. So is that of a reader with a cache, which may miss an invalidation.
      */
     private void refuse(WithheldReplies refused, String error) {
         // after MULTI, a request that is sent again would only be queued
         boolean repeatable = refused.areRepeatable() && !session.transaction().open();
-        boolean failed = repeatable ? session.standalone() || session.tracking() != null
-                : session.standalone() && error.equals(Unconfirmed.WITHOUT_LEASE);
+        boolean failed = session.standalone() || (repeatable && session.tracking() != null);
         if (session.replyMode() == ReplyMode.ON && !failed) {
             refused.refuse(writer, repeatable ? Unconfirmed.READ : error, session.statistics());
         } else {

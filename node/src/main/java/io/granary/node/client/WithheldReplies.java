@@ -15,6 +15,7 @@ final class WithheldReplies {
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
     private final int term;
+    private final boolean standalone;
     private final List<ByteBuf> chunks = new ArrayList<>();
     private int replies;
     private boolean confirms;
@@ -23,8 +24,12 @@ final class WithheldReplies {
     private long offset;
     private long bytes;
 
-    /** @param term the lease's */
-    WithheldReplies(int term) {
+    /**
+     * @param term the lease's
+     * @param standalone whether they go to a client of the standalone port
+     */
+    WithheldReplies(int term, boolean standalone) {
+        this.standalone = standalone;
         this.term = term;
     }
 
@@ -44,6 +49,14 @@ final class WithheldReplies {
     /** Whether their requests have certainly changed nothing. */
     boolean areRepeatable() {
         return repeatable;
+    }
+
+    /**
+     * Whether they wait for as long as their writes can still be confirmed. A client of the standalone port knows no error that says that
+     * a write has run, and the reply may be the only copy of a job.
+     */
+    boolean outlastTimeouts() {
+        return standalone && !repeatable;
     }
 
     /** The end of the last change in the replication log that the replies acknowledge or show. */

@@ -134,10 +134,15 @@ public final class WriteLease {
 
     /** Decides on replies that were withheld in the given term. */
     public Verdict verdict(int withheldIn) {
+        return verdict(withheldIn, false);
+    }
+
+    /** As {@link #verdict(int)}. Replies that outlast timeouts are refused only after the end of their term. */
+    Verdict verdict(int withheldIn, boolean outlastTimeouts) {
         if (isKept(withheldIn)) {
             return Verdict.SEND;
         }
-        if (abandoned || withheldIn != term && withheldIn != handedOverTerm) {
+        if ((abandoned && !outlastTimeouts) || (withheldIn != term && withheldIn != handedOverTerm)) {
             return Verdict.REFUSE;
         }
         if (withheldIn == handedOverTerm) {

@@ -62,6 +62,8 @@ final class Admission {
 
     /** After this time, a write tries again to remove keys of busy slots. */
     private static final long STALL_NANOS = 5_000_000;
+    /** After this time, a write at the standalone port checks again whether the write quorum is back. */
+    private static final long QUORUM_POLL_NANOS = 50_000_000;
 
     private final DispatchServices services;
     private final NodeCondition condition;
@@ -229,7 +231,13 @@ final class Admission {
             return new Verdict.Refuse(outOfMemory, false);
         }
         long flags = unit.flags();
+        boolean lackedQuorum = services.gate().lacksReplicas();
         CommandException unready = unready(session, unit);
+        if (session.standalone() && (lackedQuorum || services.gate().lacksReplicas()) && needsLease(flags, condition.replica())) {
+            // An error would end a worker of Celery. The quorum may come or go between the checks, so the gate is asked twice.
+            suspend(session, QUORUM_POLL_NANOS);
+            return Verdict.Wait.FOR_RESUME;
+        }
         if (unready != null) {
             return new Verdict.Refuse(unready, false);
         }

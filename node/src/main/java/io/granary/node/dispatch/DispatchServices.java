@@ -47,6 +47,7 @@ public final class DispatchServices {
     private final WriteLease lease;
     private final ReplyGate gate;
     private final ConfirmedReads reads;
+    private final PopDelivery pops;
     private final Activity activity = new Activity();
     private final ReplicaExpiries replicaExpiries;
     private final BusyScripts busyScripts;
@@ -88,6 +89,7 @@ public final class DispatchServices {
         this.lease = new WriteLease(clock);
         this.gate = new ReplyGate(lease);
         this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered());
+        this.pops = new PopDelivery(log, condition, configuration);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;
         this.clusterIndexes = clusterIndexes;
@@ -204,6 +206,11 @@ public final class DispatchServices {
     /** What lets replies wait for the changes that they show. */
     public ConfirmedReads reads() {
         return reads;
+    }
+
+    /** What orders the reply to a pop and its removal. */
+    public PopDelivery pops() {
+        return pops;
     }
 
     /** Reports when the last write that began before a pause has ended. */

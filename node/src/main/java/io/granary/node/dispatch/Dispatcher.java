@@ -49,12 +49,14 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
      * MULTI arrives.
      */
     private static final int MULTI_BYTES = "*1\r\n$5\r\nMULTI\r\n".length();
+    private static final long SCRIPT_OR_POP = CommandFlag.RUNS_SCRIPT.bit() | CommandFlag.POP.bit();
 
     private final BlockedOnKeys.Factory blockedOnKeys;
     private final DispatchServices services;
     private final WriteLease lease;
     private final ReplyBatch answers;
     private final ConfirmedReads reads;
+    private final PopDelivery pops;
     private final UnitLog log;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
@@ -105,6 +107,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.lease = services.lease();
         this.answers = new ReplyBatch(services.gate(), services.clock());
         this.reads = services.reads();
+        this.pops = services.pops();
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.random = random;
@@ -274,6 +277,13 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     /** Runs an admitted unit. */
     boolean start(ClientSession session, Unit unit) {
+        return (unit.flags() & SCRIPT_OR_POP) == 0 ? execution.run(session, unit) : startScriptOrPop(session, unit);
+    }
+
+    private boolean startScriptOrPop(ClientSession session, Unit unit) {
+        if (unit.has(CommandFlag.POP) && !pops.begin(session, unit)) {
+            return false;
+        }
         if (scripts == null || !unit.has(CommandFlag.RUNS_SCRIPT)) {
             return execution.run(session, unit);
         }
@@ -355,10 +365,49 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     }
 
     private int runEach(ClientSession session) {
-        int count = batch.count();
+        return pops.atLeastOnce() ? runSeparatingPops(session) : runRange(session, 0, batch.count());
+    }
+
+    /** Runs the batch so that no reply to a pop is sent together with the reply to another command. See {@link PopDelivery}. */
+    private int runSeparatingPops(ClientSession session) {
+        int next = 0;
+        for (; next < batch.count(); next++) {
+            boolean pop = pops.repliesFirst(session, batch.unit(next));
+            if (pop != answers.isImmediate()) {
+                flush(session, next);
+                if (pop) {
+                    session.awaitSocket();
+                }
+            }
+            if (!mayGoOn(session)) {
+                break;
+            }
+            answers.immediate(pop);
+            if (runRange(session, next, next + 1) == next) {
+                break;
+            }
+        }
+        if (answers.isImmediate()) {
+            flush(session, next);
+        }
+        return next;
+    }
+
+    /** Sends or withholds the replies to the first requests of the batch. */
+    private void flush(ClientSession session, int count) {
+        execution.kept().release();
+        noteReads(count);
+        if (log.active()) {
+            log.wake();
+        }
+        session.flush();
+    }
+
+    /** Runs the requests from {@code first} to before {@code count}. Returns the index of the next one that has not run. */
+    private int runRange(ClientSession session, int first, int count) {
         SlotCounts counts = slotCounts;
         long before = replies.size();
-        for (int i = 0; i < count; i++) {
+        for (int i = first; i < count; i++) {
             if (!(counts == null ? runOne(session, i) : runAndNote(session, i, counts))) {
                 return i;
             }
@@ -368,9 +417,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
                 answers.added();
             }
             if (after > ClientSession.TIGHT_REPLY_BYTES && isTimeToFlush(after)) {
-                execution.kept().release();
-                noteReads(i + 1);
-                session.flush();
+                flush(session, i + 1);
                 after = replies.size();
             }
             before = after;

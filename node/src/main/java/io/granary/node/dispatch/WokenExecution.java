@@ -41,6 +41,8 @@ public final class WokenExecution {
     private final Refusals refusals;
     private final Unit unit = new Unit();
     private long offset;
+    private boolean repliesFirst;
+    private @Nullable Runnable hold;
 
     public WokenExecution(
             DispatchServices services, LoopStatistics statistics, ByteBufAllocator allocator, RandomGenerator random) {
@@ -95,6 +97,8 @@ public final class WokenExecution {
         call.reader = reader;
         call.next = null;
         offset = NO_WRITE;
+        hold = null;
+        repliesFirst = services.pops().repliesFirst(command.flagBits());
         // The rights may have changed while the client was blocked.
         CommandException refusal = permissions.refusal(session, command, request);
         if (refusal == null && services.condition().bars() && command.is(CommandFlag.WRITE)) {
@@ -106,6 +110,9 @@ public final class WokenExecution {
         }
         unit.set(request, command, slot, Unit.hash(services.keyspace(), command, request));
         boolean completed = locked.runAgain(unit, wait.again(), services.clock().unixMs());
+        if (command.is(CommandFlag.POP) && call.next == null) {
+            hold = services.pops().hold(repliesFirst);
+        }
         if (!call.effects().isEmpty()) {
             offset = log.append(call.effects().slot(slot));
             call.effects().clear();
@@ -121,6 +128,16 @@ public final class WokenExecution {
     /** The offset in the replication log behind the changes of the latest command, or {@link #NO_WRITE}. */
     public long offset() {
         return offset;
+    }
+
+    /** Whether the reply of the latest command is sent without confirmation. */
+    public boolean repliesFirst() {
+        return repliesFirst;
+    }
+
+    /** The release of the latest command's hold on the log, which has to run after its reply; null if there is no hold. */
+    public @Nullable Runnable hold() {
+        return hold;
     }
 
     /** Takes the encoded reply of the latest command. */

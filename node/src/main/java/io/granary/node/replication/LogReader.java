@@ -35,6 +35,11 @@ public final class LogReader implements AutoCloseable {
         return log.offset();
     }
 
+    /** The offset up to which the log may be sent to replicas. From any thread. */
+    public long sendableEnd() {
+        return log.forReplicas().end();
+    }
+
     /** The number of bytes that were not read yet. From any thread. */
     public long behind() {
         return Math.max(0, log.offset() - offset);

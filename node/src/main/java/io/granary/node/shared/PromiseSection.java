@@ -36,6 +36,7 @@ public record PromiseSection(
                 .field("write_quorum", configuration.choice("cluster-write-quorum").value())
                 .field("linearizable_reads", configuration.flag("cluster-linearizable-reads").value())
                 .field("replica_exclusion", configuration.flag("cluster-replica-exclusion").value())
+                .field("pop_delivery", configuration.choice("pop-delivery").value())
                 .field("min_replicas_to_write", configuration.number("min-replicas-to-write").value())
                 .field("aof_fsync", fsync());
         ClusterView view = cluster.viewIfPresent();

@@ -1,5 +1,6 @@
 package io.granary.node.slotmigration;
 
+import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.snapshot.Pace;
@@ -531,6 +532,8 @@ final class Export implements Runnable {
         if (!services.barrier().awaitTransfers(() -> services.clock().nanos() - began < TRANSFERS_NANOS_MAX)) {
             throw new GivenUp(new End(JobState.FAILED, "Keys are on their way to another server by MIGRATE"));
         }
+        // the target must not own a removal whose reply a crash of this node would lose
+        services.propagation().awaitHolds();
         drain(open, outflow);
         // Keys may still expire here, as they do on the target. Their deletions stay in the queue for a further try.
         open.begin(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "END", job.name()));
@@ -542,6 +545,10 @@ final class Export implements Runnable {
             return false;
         }
         long epoch = number(ready.text(), "READY ");
+        if (!awaitLastReplies(began + TimeUnit.MILLISECONDS.toNanos(pauseMs))) {
+            postpone("Replies of the source still wait for its replicas or its disk");
+            return false;
+        }
         try {
             grant(epoch, began + TimeUnit.MILLISECONDS.toNanos(pauseMs));
         } catch (HandOverSteps.Refused refused) {
@@ -553,6 +560,19 @@ final class Export implements Runnable {
         // the view keeps writes to granted slots blocked
         services.condition().delays().release(job.name());
         grants.settle(job, epoch, commit);
+        return true;
+    }
+
+    /** A primary loses its lease with its last slot, and can confirm no reply afterwards. Returns false if replies wait for too long. */
+    private boolean awaitLastReplies(long untilNanos) {
+        ClusterView view = steps.view();
+        boolean lastSlots = view.ownedBy(view.myself()).size() == job.slots().size();
+        while (lastSlots && services.gate().get().withholdsAny()) {
+            if (services.clock().nanos() - untilNanos >= 0) {
+                return false;
+            }
+            LockSupport.parkNanos(TURN_POLL_NANOS);
+        }
         return true;
     }
 

@@ -58,6 +58,7 @@ public final class RdbStream {
 
     private final SnapshotServices services;
     private final RdbForm form;
+    private final Snapshots.PendingPops pops;
     private final boolean[] sized;
     private final long[] keys;
     private final long[] expiring;
@@ -89,6 +90,11 @@ public final class RdbStream {
     private @Nullable Thread interruptible;
 
     RdbStream(SnapshotServices services, RdbForm form) {
+        this(services, form, () -> { });
+    }
+
+    RdbStream(SnapshotServices services, RdbForm form, Snapshots.PendingPops pops) {
+        this.pops = pops;
         this.services = services;
         this.form = form;
         startedMs = services.clock().unixMs();
@@ -210,6 +216,7 @@ public final class RdbStream {
             walk.begin(() -> origin[0] = cut(atTheCut));
             cutTaken.countDown();
             try {
+                pops.await();
                 if (fieldsExpire) {
                     out.expectExpiringFields();
                 }

@@ -32,6 +32,15 @@ public final class Snapshots implements AutoCloseable {
     private BooleanSupplier saveDue = () -> false;
     /** Whether a slot migration was the last to read the keyspace. */
     private boolean lentLast;
+    private volatile PendingPops pops = () -> { };
+
+    /** The pops whose replies have to be sent before a snapshot may show their removals. */
+    @FunctionalInterface
+    public interface PendingPops {
+
+        /** Waits for the replies to the pops that have run so far. */
+        void await() throws InterruptedException;
+    }
 
     public Snapshots(SnapshotServices services) {
         this.services = services;
@@ -45,6 +54,11 @@ public final class Snapshots implements AutoCloseable {
     /** Lets snapshots name the imports and the slots of a node in a cluster, and tells it of the imports in the snapshots that it loads. */
     public void record(OpenImports imports, Supplier<SlotSet> ownedSlots) {
         services.record(imports, ownedSlots);
+    }
+
+    /** Lets snapshots with their own thread wait for pops. The thread of {@link #streamHere} may be the one that sends the replies. */
+    public void waitFor(PendingPops pending) {
+        pops = pending;
     }
 
     /** Whether this node or its primary is importing slots. */
@@ -82,7 +96,7 @@ public final class Snapshots implements AutoCloseable {
         if (busy()) {
             return Optional.empty();
         }
-        RdbStream stream = new RdbStream(services, form);
+        RdbStream stream = new RdbStream(services, form, pops);
         thread = threads.unstarted("snapshot", () -> run(stream, atTheCut, sink));
         thread.start();
         current = stream;

@@ -2,6 +2,7 @@ package io.granary.node.standalone;
 
 import io.granary.node.client.ClientState;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.PopDelivery;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestDecoder.Result;
@@ -12,6 +13,7 @@ import io.granary.slots.command.Group;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,16 @@ final class FirstRequests {
 
     /** Whether all complete requests only concern the connection, or only read. An incomplete one has not run. */
     boolean mayRunTwice(ByteBuf sent) {
+        return all(sent, FirstRequests::changesNothing, false);
+    }
+
+    /** Whether a request must not run after its client has closed the connection. */
+    boolean needReceiver(ByteBuf sent, PopDelivery pops) {
+        return !all(sent, command -> command == null || !pops.needsReceiver(command.flagBits()), true);
+    }
+
+    /** Tests the commands of the complete requests. Returns {@code ifMalformed} at bytes that are no request. */
+    private boolean all(ByteBuf sent, Predicate<@Nullable Command<NodeCall>> test, boolean ifMalformed) {
         MemorySegment bytes = MemorySegment.ofArray(ByteBufUtil.getBytes(sent));
         RequestDecoder decoder = new RequestDecoder(ClientState.STREAM_LIMITS);
         Request request = new Request();
@@ -38,7 +50,10 @@ final class FirstRequests {
             if (result == Result.INCOMPLETE) {
                 return true;
             }
-            if (result == Result.ERROR || result == Result.COMPLETE && !changesNothing(table.find(request))) {
+            if (result == Result.ERROR) {
+                return ifMalformed;
+            }
+            if (result == Result.COMPLETE && !test.test(table.find(request))) {
                 return false;
             }
             at = decoder.consumed();

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *             them at once, and they stay here until the owner has said that it serves the client
  * joined      bytes pass; each side is read only while the other one takes them
  * given back  the node is the owner no more: it returns what has not run, with the state of the session; then waiting again
+ * dismissed   the owner answers the requests that it has got, and then the connection ends; further requests are dropped
  * refused     the owner cannot serve the client; the first request gets the reason as its reply
  * </pre>
  *
@@ -58,6 +59,7 @@ final class Join extends ChannelInboundHandlerAdapter {
     private boolean active;
     /** Whether the client has closed its side of the connection. It may still read replies. */
     private boolean finished;
+    private boolean dismissed;
 
     /** Creates the handler of the client's connection. */
     Join(StandaloneEntrance entrance, Channel client, boolean secured) {
@@ -91,9 +93,8 @@ final class Join extends ChannelInboundHandlerAdapter {
         } else {
             first = client.alloc().compositeBuffer(2).addComponents(true, requests, first);
         }
-        if (first != null) {
-            read(false);
-        }
+        // only a further read shows that the client has given up
+        read(true);
     }
 
     // ---- the client ----
@@ -108,7 +109,9 @@ final class Join extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        if (refusal != null) {
+        if (dismissed) {
+            bytes.release();
+        } else if (refusal != null) {
             bytes.release();
             refuse(refusal);
         } else if (upstream != null && upstream.joined()) {
@@ -116,12 +119,12 @@ final class Join extends ChannelInboundHandlerAdapter {
             upstream.channel().write(bytes, upstream.channel().voidPromise());
         } else if (first == null) {
             first = bytes;
-            client.config().setAutoRead(false);
             if (upstream != null && upstream.takesEarly()) {
                 sendEarly(upstream);
             }
         } else {
             first = client.alloc().compositeBuffer(2).addComponents(true, first, bytes);
+            client.config().setAutoRead(false);
         }
     }
 
@@ -145,7 +148,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             finished = true;
             if (refusal != null) {
                 closeSoon(client);
-            } else if (upstream != null && upstream.joined()) {
+            } else if (upstream != null && upstream.joined() && !dismissed) {
                 upstream.finish();
             }
         }
@@ -165,6 +168,40 @@ final class Join extends ChannelInboundHandlerAdapter {
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         Uncaught.reportIfBug(cause);
         context.close();
+    }
+
+    /** Ends the connection after the replies to all requests that have run. */
+    void dismiss() {
+        if (dismissed || !active) {
+            return;
+        }
+        dismissed = true;
+        if (upstream == null) {
+            sayFarewell();
+        } else if (upstream.joined() && !finished) {
+            upstream.finish();
+        }
+    }
+
+    /** A reset would discard the replies of requests that have run. */
+    private void sayFarewell() {
+        upstream = null;
+        if (finished) {
+            closeSoon(client);
+        } else {
+            leave();
+            client.pipeline().replace(this, null, new Farewell(""));
+        }
+    }
+
+    /** Whether the client has given up a pop that waits here. The owner would run it before it sees the end of the connection. */
+    private boolean hasAbandonedPop() {
+        return finished && early == 0 && first != null && entrance.requests().needReceiver(first, entrance.pops());
+    }
+
+    /** The client's connection. */
+    Channel client() {
+        return client;
     }
 
     /** The client is served again, or gone. */
@@ -260,6 +297,10 @@ final class Join extends ChannelInboundHandlerAdapter {
         if (upstream != null || refusal != null || !active) {
             return;
         }
+        if (dismissed || entrance.isDraining() || hasAbandonedPop()) {
+            sayFarewell();
+            return;
+        }
         if (entrance.isServedHere()) {
             becomeSession();
             return;
@@ -343,6 +384,10 @@ final class Join extends ChannelInboundHandlerAdapter {
 
     /** The owner serves the client from here on. */
     void joined(Upstream by) {
+        if (hasAbandonedPop()) {
+            closeSoon(client);
+            return;
+        }
         Channel channel = by.channel();
         state = null;
         arrived();
@@ -355,7 +400,7 @@ final class Join extends ChannelInboundHandlerAdapter {
         // the client may not have read the replies of the former owner yet
         channel.config().setAutoRead(client.isWritable());
         read(channel.isWritable());
-        if (finished) {
+        if (finished || dismissed) {
             by.finish();
         }
     }
@@ -388,10 +433,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             return;
         }
         if (ended.joined() && active && !finished) {
-            // a reset would discard the replies of requests that have run
-            upstream = null;
-            leave();
-            client.pipeline().replace(this, null, new Farewell(""));
+            sayFarewell();
             return;
         }
         if (ended.joined() || ended.givesBack() || mayHaveChanged(ended)) {

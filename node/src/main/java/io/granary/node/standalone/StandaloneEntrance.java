@@ -11,6 +11,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.PopDelivery;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.network.StandaloneClients;
@@ -31,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -53,6 +56,8 @@ public final class StandaloneEntrance implements StandaloneClients {
 
     private static final int CONNECT_MS = 1000;
     private static final int LOOK_FOR_SILENCE_MS = 1000;
+    /** After this time, the Sentinel ports of all nodes name a new owner. */
+    private static final int SENTINELS_AGREE_MS = 500;
 
     /** A client is not read while this many bytes wait for the owner, and the other way round. */
     private static final int WAITING_BYTES_MAX = 64 * 1024;
@@ -74,6 +79,10 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** All open connections to present and former owners. Only the clients' event loop uses the map. */
     private final Map<Channel, NodeId> dialled = new LinkedHashMap<>();
     private final LongAdder bytes = new LongAdder();
+    private final LongSetting sentinelPort;
+    /** Whether Sentinel clients may have come here because this node was the owner. */
+    private final AtomicBoolean wasOwner = new AtomicBoolean();
+    private volatile boolean draining;
 
     /**
      * @param server the number of the server
@@ -93,12 +102,14 @@ public final class StandaloneEntrance implements StandaloneClients {
         this.words = words;
         requests = new FirstRequests(table);
         patienceMs = configuration.number("cluster-node-timeout");
+        sentinelPort = configuration.number("sentinel-port");
         port = configuration.text("standalone-port");
         securedPort = configuration.text("standalone-tls-port");
         port.onChange(this::prepare);
         securedPort.onChange(this::prepare);
         loops.every(LOOK_FOR_SILENCE_MS, () -> {
             leaveSilentOwner();
+            returnSentinelClients();
             if (prepared.incomplete()) {
                 prepare();
             }
@@ -169,6 +180,7 @@ public final class StandaloneEntrance implements StandaloneClients {
      * @param state the state of a session that another node has begun, or null
      */
     void serve(Channel client, boolean secured, @Nullable String user, @Nullable String state) {
+        wasOwner.set(true);
         ClientProfile profile = ClientProfile.of(client, clock.unixMs());
         profile.secured(secured);
         ClientSession session = sessions.serve(
@@ -186,7 +198,6 @@ public final class StandaloneEntrance implements StandaloneClients {
     private void passOn(Channel client, boolean secured, String state, ByteBuf requests, Consumer<Boolean> arrived) {
         Join join = join(client, secured);
         client.pipeline().addLast(join);
-        join.read(true);
         join.goOn(state, requests, () -> arrived.accept(client.isActive()));
     }
 
@@ -297,7 +308,45 @@ public final class StandaloneEntrance implements StandaloneClients {
     public void look() {
         NodeId id = ownerId();
         joins.forEach(join -> join.ownerIs(id));
+        returnSentinelClients();
         prepare();
+    }
+
+    /**
+     * Disconnects the clients of a former owner once, as Sentinel does, so that they connect to the new owner. At-least-once delivery needs
+     * a direct connection, because a node that crashes loses the replies that it forwards.
+     */
+    private void returnSentinelClients() {
+        if (owner() != null && wasOwner.getAndSet(false) && sentinelPort.value() != 0 && pops().atLeastOnce()) {
+            loop().schedule(this::dismissAfterDepartures, SENTINELS_AGREE_MS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void dismissAfterDepartures() {
+        if (sessions.hasClients()) {
+            wasOwner.set(true);
+        } else {
+            joins.forEach(Join::dismiss);
+        }
+    }
+
+    /** Ends the connections of all forwarded clients after their pending replies, and accepts no new ones. From any thread. */
+    public void drain() {
+        draining = true;
+        loop().execute(() -> joins.forEach(Join::dismiss));
+    }
+
+    boolean isDraining() {
+        return draining;
+    }
+
+    /** The connections of the forwarded clients. From any thread. */
+    public List<Channel> clients() {
+        return joins.stream().map(Join::client).toList();
+    }
+
+    PopDelivery pops() {
+        return loops.dispatcher(loop()).services().pops();
     }
 
     /**

@@ -11,6 +11,7 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -136,6 +137,8 @@ public final class StandaloneSessions {
 
     /** Makes a connection of another node, on the event loop of the server, the session of a client. See {@link #take}. */
     ClientSession begin(Channel channel, ClientProfile client, @Nullable String mark, @Nullable String state) {
+        // also with TLS: a node that shuts down closes its side, and waits for the last replies
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         if (state == null) {
             onNewClient.run();
         }

@@ -31,6 +31,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -248,12 +249,18 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
      * Answers the client that was claimed.
      *
      * @param term the term of the lease in which the command has run; {@link Suspension#NO_WRITE} for a read at a replica
-     * @param writeOffset the end of the command's change in the log; negative if it has changed nothing
-     * @param readTo the end of the last change that the command has read
+     * @param execution has just run the command
      */
-    void reply(int term, long writeOffset, long readTo, List<ByteBuf> encoded) {
+    void reply(int term, WokenExecution execution) {
+        long writeOffset = execution.offset();
+        long readTo = services.log().endOf(slot);
+        List<ByteBuf> encoded = execution.takeReply();
+        boolean immediate = execution.repliesFirst();
+        AtomicReference<@Nullable Runnable> hold = new AtomicReference<>(execution.hold());
         boolean write = command.is(CommandFlag.WRITE);
         client.reply(!write && services.condition().linearizable() ? Suspension.NO_WRITE : term, writer -> {
+            session.popReplies().add(hold.getAndSet(null));
+            session.answers().immediate(immediate);
             if (term == Suspension.NO_WRITE) {
                 session.suspension().read(readTo);
             } else {
@@ -263,7 +270,13 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
                 session.profile().lastWriteOffset(writeOffset);
             }
             encoded.forEach(writer::raw);
-        }, () -> encoded.forEach(ByteBuf::release));
+        }, () -> {
+            encoded.forEach(ByteBuf::release);
+            Runnable withoutReply = hold.get();
+            if (withoutReply != null) {
+                withoutReply.run();
+            }
+        });
     }
 
     /** Whether the client has to check its keys again at this time, although they have not changed. */
@@ -323,7 +336,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     @Override
     public void timedOut(ReplyWriter reply) {
         boolean write = command.is(CommandFlag.WRITE);
-        if (begunTerm != Suspension.NO_WRITE && services.reads().applies(write)) {
+        if (begunTerm != Suspension.NO_WRITE && services.reads().applies(write) && !services.pops().repliesFirst(command.flagBits())) {
             // the reply says that the keys have no data
             services.reads().shows(session, write, begunTerm, services.reads().endOf(slot));
             if (write) {

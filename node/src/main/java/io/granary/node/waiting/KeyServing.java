@@ -11,9 +11,7 @@ import io.granary.slots.command.KeyWait;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
@@ -121,12 +119,10 @@ final class KeyServing implements BlockedOnKeys {
         if (next != null) {
             client.waitOn(next);
         } else {
-            List<ByteBuf> reply = execution.takeReply();
             client.leaveLine();
             client.forget();
             boolean reads = services.condition().replica() && !client.command().is(CommandFlag.WRITE);
-            client.reply(
-                    reads ? Suspension.NO_WRITE : services.lease().term(), execution.offset(), services.log().endOf(client.slot()), reply);
+            client.reply(reads ? Suspension.NO_WRITE : services.lease().term(), execution);
         }
     }
 }

@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -77,12 +78,18 @@ class LinearizableReadsTest {
     @Simulated
     void theStandalonePortShowsNoWriteThatTheReplicaLacks() {
         int port = StandalonePorts.open(primary);
-        try (Jedis client = new Jedis("127.0.0.1", port, REPLY_MS_MAX)) {
+        try (Jedis client = new Jedis("127.0.0.1", port, REPLY_MS_MAX);
+                Connection writer = Connection.raw(port);
+                Connection later = Connection.raw(port)) {
             client.set("k", "old");
             cuts.cut(primary, replica);
 
-            assertThatThrownBy(() -> client.set("k", "new")).hasMessageStartingWith("UNCONFIRMED");
+            assertThat(writer.request("SET", "k", "new").isSilent(5000)).as("a write that has run waits for the replica").isTrue();
+            assertThat(later.request("SET", "l", "new").isSilent(1000)).as("a later write waits for the quorum").isTrue();
             assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed");
+            cuts.heal();
+            assertThat(writer.reply()).isEqualTo("OK");
+            assertThat(later.reply()).isEqualTo("OK");
         }
     }
 

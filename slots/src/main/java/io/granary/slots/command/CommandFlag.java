@@ -60,7 +60,9 @@ public enum CommandFlag {
      */
     WHOLE_KEYSPACE(true),
     /** Runs a script or a function, which may run forever. */
-    RUNS_SCRIPT(true);
+    RUNS_SCRIPT(true),
+    /** Removes elements of a list or a sorted set, so that its reply is their only copy. */
+    POP(true);
 
     private final boolean hidden;
 

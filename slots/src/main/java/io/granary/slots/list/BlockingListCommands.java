@@ -2,6 +2,7 @@ package io.granary.slots.list;
 
 import static io.granary.slots.command.CommandFlag.BLOCKING;
 import static io.granary.slots.command.CommandFlag.DENYOOM;
+import static io.granary.slots.command.CommandFlag.POP;
 import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.DELETE;
@@ -28,19 +29,19 @@ public final class BlockingListCommands {
         Command.of("BLPOP", "key [key ...] timeout", BlockingListCommands::blpop)
                 .doc("2.0.0", "O(N) where N is the number of provided keys.",
                         "Removes the first element of the first list that has any, and waits for one if none has.")
-                .flags(WRITE, BLOCKING)
+                .flags(WRITE, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.0.0", TIMEOUT_IS_A_DOUBLE),
         Command.of("BRPOP", "key [key ...] timeout", BlockingListCommands::brpop)
                 .doc("2.0.0", "O(N) where N is the number of provided keys.",
                         "Removes the last element of the first list that has any, and waits for one if none has.")
-                .flags(WRITE, BLOCKING)
+                .flags(WRITE, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.0.0", TIMEOUT_IS_A_DOUBLE),
         Command.of("BLMPOP", "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", BlockingListCommands::blmpop)
                 .doc("7.0.0", "O(N+M) where N is the number of provided keys and M is the number of elements returned.",
                         "Removes elements from the first list that has any, and waits for one if none has.")
-                .flags(WRITE, BLOCKING)
+                .flags(WRITE, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE),
         Command.of("BLMOVE", "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout", BlockingListCommands::blmove)
                 .doc("6.2.0", "O(1)", "Moves an element from one list to another, and waits for one if there is none.")

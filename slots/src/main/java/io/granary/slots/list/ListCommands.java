@@ -2,6 +2,7 @@ package io.granary.slots.list;
 
 import static io.granary.slots.command.CommandFlag.DENYOOM;
 import static io.granary.slots.command.CommandFlag.FAST;
+import static io.granary.slots.command.CommandFlag.POP;
 import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.DELETE;
@@ -53,19 +54,19 @@ public final class ListCommands {
         Command.of("LPOP", "key [count]", (SlotCall call) -> pop(call, ListEnd.LEFT))
                 .doc("1.0.0", "O(N) where N is the number of elements returned",
                         "Removes the first elements of a list and returns them.")
-                .flags(WRITE, FAST)
+                .flags(WRITE, FAST, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.2.0", "Added the `count` argument."),
         Command.of("RPOP", "key [count]", (SlotCall call) -> pop(call, ListEnd.RIGHT))
                 .doc("1.0.0", "O(N) where N is the number of elements returned",
                         "Removes the last elements of a list and returns them.")
-                .flags(WRITE, FAST)
+                .flags(WRITE, FAST, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.2.0", "Added the `count` argument."),
         Command.of("LMPOP", "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", ListCommands::lmpop)
                 .doc("7.0.0", "O(N+M) where N is the number of provided keys and M is the number of elements returned.",
                         "Removes elements from the first list that has any and returns them.")
-                .flags(WRITE)
+                .flags(WRITE, POP)
                 .keys(RW, ACCESS, DELETE),
         Command.of("LMOVE", "source destination <LEFT | RIGHT> <LEFT | RIGHT>", ListCommands::lmove)
                 .doc("6.2.0", "O(1)", "Moves an element from one list to another and returns it.")

@@ -2,6 +2,7 @@ package io.granary.slots.sortedset;
 
 import static io.granary.slots.command.CommandFlag.BLOCKING;
 import static io.granary.slots.command.CommandFlag.FAST;
+import static io.granary.slots.command.CommandFlag.POP;
 import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.DELETE;
@@ -29,21 +30,21 @@ public final class BlockingSortedSetCommands {
                 .doc("5.0.0", "O(log(N)) with N being the number of elements in the sorted set.",
                         "Removes the member with the lowest score from the first sorted set that has any, and waits for one if "
                         + "none has.")
-                .flags(WRITE, FAST, BLOCKING)
+                .flags(WRITE, FAST, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.0.0", TIMEOUT_IS_A_DOUBLE),
         Command.of("BZPOPMAX", "key [key ...] timeout", BlockingSortedSetCommands::bzpopmax)
                 .doc("5.0.0", "O(log(N)) with N being the number of elements in the sorted set.",
                         "Removes the member with the highest score from the first sorted set that has any, and waits for one if "
                         + "none has.")
-                .flags(WRITE, FAST, BLOCKING)
+                .flags(WRITE, FAST, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE)
                 .history("6.0.0", TIMEOUT_IS_A_DOUBLE),
         Command.of("BZMPOP", "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]", BlockingSortedSetCommands::bzmpop)
                 .doc("7.0.0", "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of elements in the "
                         + "sorted set, and M being the number of elements popped.",
                         "Removes members from the first sorted set that has any, and waits for one if none has.")
-                .flags(WRITE, BLOCKING)
+                .flags(WRITE, BLOCKING, POP)
                 .keys(RW, ACCESS, DELETE));
 
     private BlockingSortedSetCommands() {}

@@ -1,6 +1,7 @@
 package io.granary.slots.sortedset;
 
 import static io.granary.slots.command.CommandFlag.FAST;
+import static io.granary.slots.command.CommandFlag.POP;
 import static io.granary.slots.command.CommandFlag.WRITE;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.DELETE;
@@ -25,17 +26,17 @@ public final class SortedSetPopCommands {
             Group.SORTED_SET,
         Command.of("ZPOPMIN", "key [count]", (SlotCall call) -> pop(call, ScoreEnd.MIN))
                 .doc("5.0.0", POP_COMPLEXITY, "Removes the members with the lowest scores and returns them.")
-                .flags(WRITE, FAST)
+                .flags(WRITE, FAST, POP)
                 .keys(RW, ACCESS, DELETE),
         Command.of("ZPOPMAX", "key [count]", (SlotCall call) -> pop(call, ScoreEnd.MAX))
                 .doc("5.0.0", POP_COMPLEXITY, "Removes the members with the highest scores and returns them.")
-                .flags(WRITE, FAST)
+                .flags(WRITE, FAST, POP)
                 .keys(RW, ACCESS, DELETE),
         Command.of("ZMPOP", "numkeys key [key ...] <MIN | MAX> [COUNT count]", SortedSetPopCommands::zmpop)
                 .doc("7.0.0", "O(K) + O(M*log(N)) where K is the number of provided keys, N being the number of elements in the "
                         + "sorted set, and M being the number of elements popped.",
                         "Removes members from the first sorted set that has any and returns them.")
-                .flags(WRITE)
+                .flags(WRITE, POP)
                 .keys(RW, ACCESS, DELETE));
 
     private SortedSetPopCommands() {}

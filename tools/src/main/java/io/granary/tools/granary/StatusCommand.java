@@ -5,6 +5,7 @@ import io.granary.slots.SlotRange;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPops;
 import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Difference;
 import io.granary.tools.cluster.Finding;
@@ -76,6 +77,7 @@ final class StatusCommand implements Callable<Integer> {
                 screen.say("Voters: " + survey.voters().text());
             }
             Survival.of(survey).ifPresent(survival -> screen.say("Survives: " + survival.withAdvice()));
+            ClusterPops.of(survey).ifPresent(pops -> screen.say("Pops: " + pops.text()));
             SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
@@ -215,6 +217,7 @@ final class StatusCommand implements Callable<Integer> {
         if (survey.voters().areNamed()) {
             facts.put("voters", survey.voters().facts());
         }
+        ClusterPops.of(survey).ifPresent(pops -> facts.put("pops", pops.word()));
         Survival.of(survey).ifPresent(survival -> facts.put("survives", survival.facts()));
         SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(

@@ -90,7 +90,7 @@ final class LogSender {
         if (first && hasFreshRound() && channel.eventLoop().inEventLoop()) {
             send();
         }
-        boolean more = idle.get() && (behind() > 0 || acknowledgements.asks());
+        boolean more = idle.get() && (reader.sendableEnd() > offset || acknowledgements.asks());
         if (more && idle.compareAndSet(true, false)) {
             if (first && channel.eventLoop().inEventLoop() && gathering.isCalm()) {
                 send();
@@ -124,7 +124,7 @@ final class LogSender {
         }
         acknowledgements.askForThoseWhoWait();
         long from = offset;
-        long to = reader.end();
+        long to = reader.sendableEnd();
         ByteBuf part = spool.poll();
         if (part == null) {
             if (!spool.awaitsDisk()) {

@@ -11,7 +11,8 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
 
     @Override
     public @Nullable ByteBuf next() {
-        return reader.next(Integer.MAX_VALUE);
+        int bytes = Math.clamp(reader.sendableEnd() - reader.offset(), 0, Integer.MAX_VALUE);
+        return bytes == 0 ? null : reader.next(bytes);
     }
 
     @Override

@@ -289,7 +289,10 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     private void lacks(boolean on) {
-        if (good.lacksQuorum(on)) {
+        if (good.lacksQuorum() != on) {
+            // The gate knows it first and last, so that writes at the standalone port wait for as long as others are refused.
+            gate.get().lacksReplicas(true);
+            good.lacksQuorum(on);
             gate.get().lacksReplicas(on);
             log.warning(!on ? "Enough replicas have the last writes again"
                     : !countsOtherZones() ? "Writes are refused: too few replicas have the last ones (cluster-write-quorum)"

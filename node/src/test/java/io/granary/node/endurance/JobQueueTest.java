@@ -1,0 +1,195 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+
+/** Three nodes lose no accepted job ({@link JobQueue}): in a fault with the setup of the guide, and in a planned operation with any. */
+@Tag("system")
+class JobQueueTest {
+
+    private static final int NODE_TIMEOUT_MS = 1000;
+    /** Longer than the timeouts of the nodes, of the write quorum and of the clients. */
+    private static final int OUTAGE_MS = 3500;
+    /** The latency of the nodes, so that replies are pending at any moment. */
+    private static final int DELAY_MS = 2;
+
+    private final Map<DurableNode, Integer> ports = new LinkedHashMap<>();
+    private final AtomicInteger connections = new AtomicInteger();
+    private DurableCluster cluster;
+    private JobQueue queue;
+
+    private void start(String delivery) {
+        cluster = Shape.ONE_SHARD.start(NODE_TIMEOUT_MS, "--pop-delivery", delivery, "--repl-backlog-size", "1mb");
+        cluster.nodes().forEach(this::openPorts);
+    }
+
+    private void openPorts(DurableNode node) {
+        String port = ports.computeIfAbsent(node, _ -> NodePorts.next()).toString();
+        assertThat(node.ask("CONFIG", "SET", "standalone-port", port, "sentinel-port", Integer.toString(NodePorts.next()))).isEqualTo("OK");
+        node.host().delayMs(DELAY_MS);
+    }
+
+    private void startWithDirectClients() {
+        start("at-least-once");
+        queue = new JobQueue(cluster, () -> ports.get(primary()));
+    }
+
+    private void startWithClientsAtEachNode() {
+        start("at-most-once");
+        List<Integer> all = List.copyOf(ports.values());
+        queue = new JobQueue(cluster, () -> all.get(connections.incrementAndGet() % all.size()));
+    }
+
+    /** The node that a Sentinel names. */
+    private DurableNode primary() {
+        return cluster.running().stream().filter(node -> node.view().isMine(0))
+                .max(Comparator.comparingLong(node -> node.view().myself().configEpoch())).orElse(cluster.p1);
+    }
+
+    private List<DurableNode> replicas() {
+        return cluster.nodes().stream().filter(node -> node != primary()).toList();
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    /** The first node is the primary. One of the others is its successor when its turn comes. */
+    private void atEachNode(Consumer<DurableNode> event) {
+        for (DurableNode node : cluster.nodes()) {
+            queue.rush();
+            event.accept(node);
+            cluster.awaitCountedReplicas();
+            Pause.ms(NODE_TIMEOUT_MS);
+        }
+    }
+
+    private void restart(DurableNode node) {
+        cluster.awaitAbsenceOf(List.of(node));
+        node.start();
+        openPorts(node);
+    }
+
+    private void failOver() {
+        DurableNode successor = replicas().getFirst();
+        assertThat(successor.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
+        cluster.await(successor + " takes over", () -> primary() == successor);
+    }
+
+    @Simulated
+    void noKillLosesAJob() {
+        startWithDirectClients();
+        atEachNode(node -> {
+            node.kill();
+            restart(node);
+        });
+        queue.finish();
+    }
+
+    @Simulated
+    void noPauseLosesAJob() {
+        startWithDirectClients();
+        atEachNode(node -> node.pauseWhile(() -> Pause.ms(OUTAGE_MS)));
+        queue.rush();
+        List<DurableNode> both = replicas();
+        both.getFirst().pauseWhile(() -> both.getLast().pauseWhile(() -> Pause.ms(OUTAGE_MS)));
+        queue.finish();
+    }
+
+    @Simulated
+    void noPartitionLosesAJob() {
+        startWithDirectClients();
+        atEachNode(node -> {
+            cluster.cutOff(node, true);
+            Pause.ms(OUTAGE_MS);
+            cluster.cutOff(node, false);
+        });
+        queue.finish();
+    }
+
+    @Simulated
+    void workersLeaveAFormerPrimaryBeforeItsCrashCanLoseAJob() {
+        startWithDirectClients();
+        queue.rush();
+        failOver();
+        Pause.ms(2 * NODE_TIMEOUT_MS);
+        queue.rush();
+        cluster.p1.kill();
+        assertThat(queue.finish()).as("repeated jobs").isZero();
+    }
+
+    @Simulated
+    void aPlannedFailoverDeliversAllReplies() {
+        startWithClientsAtEachNode();
+        atEachNode(_ -> failOver());
+        assertThat(queue.finish()).as("repeated jobs").isZero();
+    }
+
+    @Simulated
+    void aRollingRestartDeliversAllReplies() {
+        startWithClientsAtEachNode();
+        atEachNode(node -> {
+            node.terminate();
+            restart(node);
+        });
+        assertThat(queue.finish()).as("repeated jobs").isZero();
+    }
+
+    /** On the way back, the source gives up its last slot while its replica lags. */
+    @Simulated
+    void aSlotMigrationDeliversAllReplies() {
+        startWithClientsAtEachNode();
+        DurableNode other = cluster.newMember("P2");
+        DurableNode lagging = cluster.newReplica("R3", other);
+        cluster.awaitCountedReplicas();
+        migrate(cluster.p1, other);
+        lagging.host().delayMs(100);
+        migrate(other, cluster.p1);
+        assertThat(queue.finish()).as("repeated jobs").isZero();
+    }
+
+    private void migrate(DurableNode source, DurableNode target) {
+        queue.rush();
+        assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
+        cluster.await(target + " has the slot", () -> target.view().isMine(0) && cluster.isWhole());
+    }
+
+    @Simulated
+    void aWithheldReplyOutlastsThePauseOfBothReplicas() {
+        start("at-most-once");
+        try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
+            assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
+            List<DurableNode> both = replicas();
+            both.forEach(DurableNode::pause);
+            assertThat(worker.request("RPOP", "jobs").isSilent(OUTAGE_MS)).isTrue();
+            both.forEach(DurableNode::resume);
+            assertThat(worker.reply()).isEqualTo("\"mail\"");
+        }
+    }
+
+    @Simulated
+    void aReplacedPrimaryClosesTheConnectionOfAWithheldReply() {
+        start("at-most-once");
+        try (Connection producer = Connection.raw(ports.get(cluster.p1))) {
+            assertThat(producer.cli("LPUSH", "jobs", "first")).isEqualTo("(integer) 1");
+            cluster.cutOff(cluster.p1, true);
+            assertThat(producer.request("LPUSH", "jobs", "second").isSilent(OUTAGE_MS)).isTrue();
+            cluster.await("a replica takes over", () -> primary() != cluster.p1);
+            cluster.cutOff(cluster.p1, false);
+            assertThat(producer.rest()).isEmpty();
+        }
+    }
+}
