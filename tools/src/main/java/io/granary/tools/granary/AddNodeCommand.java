@@ -30,8 +30,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "add-node",
         description = {
             "Adds an empty node to a cluster.",
-            "The node becomes a primary without slots, or a replica. `granary rebalance --use-empty-primaries` gives slots to "
-                    + "such a primary. You can repeat the command."})
+            "The node joins as a replica, or as a primary without slots, which you can then fill with `granary rebalance "
+                    + "--use-empty-primaries`. The command is safe to repeat."})
 final class AddNodeCommand implements Callable<Integer> {
 
     private static final Set<Kind> HINDRANCES = EnumSet.of(Kind.STATE_FAIL, Kind.SLOT_UNCOVERED, Kind.SLOT_OWNERS,

@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary apply}: carries out a plan from a file, and skips the parts that are already done. */
-@Command(name = "apply", description = "Carries out a plan of rebalance or reshard, or the rest of it after an interruption.")
+@Command(name = "apply", description = "Executes or resumes a plan saved by rebalance or reshard.")
 final class ApplyCommand implements Callable<Integer> {
 
     @Parameters(index = "0", paramLabel = "FILE", description = "the plan, as written by --plan-file or by --dry-run --json")

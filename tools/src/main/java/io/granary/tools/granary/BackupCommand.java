@@ -32,20 +32,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary backup}: saves the data of all primaries in a folder, once or continuously. */
-@Command(name = "backup", description = "Saves the data of all primaries and a list of the nodes in a folder.")
+@Command(name = "backup", description = "Backs up all primaries and the cluster topology to a directory.")
 final class BackupCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] FOLDER",
-            description = {ClusterOptions.ANY_SERVER, "then a folder without another backup, which is made if need be"})
+            description = {ClusterOptions.ANY_SERVER, "followed by a directory that holds no other backup; it is created if necessary"})
     private List<String> words = List.of();
 
     @Option(names = "--continuous",
-            description = "also save all changes until the command is stopped, so that any second can be restored")
+            description = "keep recording changes until stopped, for point-in-time recovery")
     private boolean continuous;
 
     @Option(names = "--keep", paramLabel = "TIME", converter = KeptTime.class,
-            description = "remove what is older, for example 7d, 12h or 30m (default: keep all). Without --continuous, these are earlier "
-                    + "backups of the cluster in folders beside FOLDER")
+            description = "retention period, such as 7d, 12h or 30m (default: keep everything). Without --continuous, this deletes "
+                    + "older backups of the cluster in directories next to FOLDER")
     private @Nullable Duration keep;
 
     @Mixin

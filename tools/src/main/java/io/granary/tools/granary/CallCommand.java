@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "call",
         description = {
             "Sends a command to every node and prints the replies.",
-            "If the command has an option that granary also has, write -- before the command."})
+            "If one of its arguments looks like a granary option, put -- before the command."})
 final class CallCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] COMMAND [ARG...]",

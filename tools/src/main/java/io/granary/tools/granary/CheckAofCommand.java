@@ -15,11 +15,11 @@ import picocli.CommandLine.Spec;
 
 /** {@code granary check-aof}: checks whether a node can load an append-only file, and if not, how much of it is valid. */
 @Command(name = "check-aof",
-        description = "Checks whether the files of an append-only file are damaged. The node must not run.",
+        description = "Checks an append-only file (AOF) for corruption. The node must be stopped.",
         mixinStandardHelpOptions = true)
 final class CheckAofCommand implements Callable<Integer> {
 
-    @Parameters(paramLabel = "FOLDER", description = "the folder of the files, for example appendonlydir")
+    @Parameters(paramLabel = "FOLDER", description = "the AOF directory, for example appendonlydir")
     private Path folder = Path.of("");
 
     @Option(names = "--fix",

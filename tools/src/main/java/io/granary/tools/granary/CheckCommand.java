@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "check",
         description = {
             "Checks a cluster for problems.",
-            "Reports what each node says is wrong with it, nodes that are down, slots with no owner or several owners, and nodes that "
-                    + "disagree. The exit code is 3 if there is a problem."})
+            "Reports each node's own diagnosis, nodes that are down, slots with no owner or several owners, and nodes that disagree "
+                    + "about the topology. The exit code is 3 if there is a problem."})
 final class CheckCommand implements Callable<Integer> {
 
     private static final int HOT_KEYS_SECONDS_MAX = 3600;
@@ -46,7 +46,7 @@ final class CheckCommand implements Callable<Integer> {
     private boolean strayKeys;
 
     @Option(names = "--hot-keys", paramLabel = "SECONDS", defaultValue = "0",
-            description = "also count for so long which keys take most of the time and of the network of their nodes")
+            description = "also sample for this long to find hot keys, by CPU time and network traffic")
     private int hotKeysSeconds;
 
     @Mixin

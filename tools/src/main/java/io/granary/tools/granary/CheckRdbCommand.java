@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code granary check-rdb}: checks whether a node can load an RDB file. */
-@Command(name = "check-rdb", description = "Checks whether an RDB file is damaged, and shows what it contains.",
+@Command(name = "check-rdb", description = "Checks an RDB file for corruption and summarizes its contents.",
         mixinStandardHelpOptions = true)
 final class CheckRdbCommand implements Callable<Integer> {
 

@@ -40,7 +40,7 @@ final class ClusterOptions {
     private Credentials credentials = new Credentials();
 
     @Option(names = "--timeout", defaultValue = "60", paramLabel = "SECONDS",
-            description = "how long to wait for the cluster (default: ${DEFAULT-VALUE}); for one reply of a node, at most 5")
+            description = "how long to wait for the cluster (default: ${DEFAULT-VALUE}); a single reply times out after at most 5")
     private double timeoutSeconds;
 
     @Mixin

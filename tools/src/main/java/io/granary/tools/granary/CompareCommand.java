@@ -24,25 +24,24 @@ import picocli.CommandLine.Parameters;
 /** {@code granary compare}: proves that replicas or a standby have the same data, or names the keys that differ. */
 @Command(name = "compare",
         description = {
-            "Compares the data of each primary with its replicas, or of the two sites of a pair, while clients write.",
-            "It names the keys that differ. The exit code is 0 if all keys are equal, 3 if some differ, and otherwise 1 if some "
-                    + "could not be compared."})
+            "Verifies that replicas, or a standby site, have the same data as the primaries.",
+            "Lists the keys that differ, and works while clients are writing. The exit code is 0 if all keys match, 3 if some differ, "
+                    + "and otherwise 1 if some could not be compared."})
 final class CompareCommand implements Callable<Integer> {
 
     private static final int LIMIT_MAX = 100_000;
 
     @Parameters(arity = "0..2", paramLabel = "[NODE [OTHER]]", hideParamSyntax = true,
-            description = "any node of the cluster as HOST:PORT (default: the cluster of `granary up`); with a node of the other site "
-                    + "of its pair, the command compares the two sites. If that site has another password, write "
-                    + "redis://USER:PASSWORD@HOST:PORT")
+            description = "any node of the cluster as HOST:PORT (default: the cluster of `granary up`); add a node of the paired site "
+                    + "to compare the two sites. If that site has a different password, use redis://USER:PASSWORD@HOST:PORT")
     private List<String> words = List.of();
 
-    @Option(names = "--limit", defaultValue = "100", paramLabel = "N", description = "name at most N keys (default: ${DEFAULT-VALUE})")
+    @Option(names = "--limit", defaultValue = "100", paramLabel = "N", description = "list at most N keys (default: ${DEFAULT-VALUE})")
     private int limit;
 
     @Option(names = "--largest-mb", defaultValue = "4", paramLabel = "MB",
-            description = "read values of up to this size (default: ${DEFAULT-VALUE}), and name larger ones as not compared. "
-                    + "Clients of a slot wait while one of its values is read")
+            description = "compare values up to this size (default: ${DEFAULT-VALUE}), and report larger ones as not compared. "
+                    + "Reading a value blocks its slot")
     private int largestMb;
 
     @Mixin

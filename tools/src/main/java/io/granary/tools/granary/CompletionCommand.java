@@ -11,8 +11,8 @@ import picocli.CommandLine.Spec;
 /** {@code granary completion}: prints a script that makes the shell complete commands and options. */
 @Command(name = "completion",
         description = {
-            "Prints the script with which a shell completes verbs and options.",
-            "To use it in the current session of bash: source <(granary completion bash)"})
+            "Prints a shell completion script for subcommands and options.",
+            "To enable it in the current bash session: source <(granary completion bash)"})
 final class CompletionCommand implements Callable<Integer> {
 
     /** The supported shells. Zsh reads the script for bash, which contains what zsh needs. */

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
  */
 final class Consent {
 
-    @Option(names = {"--yes", "-y", "--cluster-yes"}, description = "answer all questions with yes")
+    @Option(names = {"--yes", "-y", "--cluster-yes"}, description = "answer yes to all prompts")
     private boolean given;
 
     /** States what a command gives up, if anything. It asks only at a terminal, because scripts call this command without {@code --yes}. */

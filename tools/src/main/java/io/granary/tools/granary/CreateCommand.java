@@ -28,10 +28,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "create",
         description = {
             "Creates a cluster from empty nodes.",
-            "Each primary gets the same number of slots. Replicas are in other availability zones and on other hosts than "
-                    + "their primaries if possible. The command returns when all nodes report that the cluster is ok. If it was "
-                    + "interrupted, run it again. If the nodes already form this cluster, nothing changes. Fewer than three "
-                    + "shards need --voters. A node with `cluster-witness yes` gets no data."})
+            "Slots are divided evenly among the primaries. Where possible, replicas are placed in different availability zones and on "
+                    + "different hosts than their primaries. The command returns when all nodes report that the cluster is ok, and "
+                    + "is safe to repeat, for example after an interruption. Fewer than three shards require --voters. A node with "
+                    + "`cluster-witness yes` stores no keys."})
 final class CreateCommand implements Callable<Integer> {
 
     private static final int PRIMARIES_LEAST = 3;
@@ -40,8 +40,7 @@ final class CreateCommand implements Callable<Integer> {
     private List<String> nodes = List.of();
 
     @Option(names = {"--replicas", "--cluster-replicas"}, paramLabel = "N", defaultValue = "0",
-            description = "the number of replicas of each primary; remaining nodes become further replicas (default: "
-                    + "${DEFAULT-VALUE})")
+            description = "replicas per primary; leftover nodes become additional replicas (default: ${DEFAULT-VALUE})")
     private int replicas;
 
     @Option(names = "--promise", description = PromiseCommand.OPTION)
@@ -50,7 +49,7 @@ final class CreateCommand implements Callable<Integer> {
     @Option(names = "--voters", description = VotersCommand.OPTION)
     private boolean voters;
 
-    @Option(names = "--wait", description = "wait for nodes that do not reply yet")
+    @Option(names = "--wait", description = "wait for nodes that are not up yet")
     private boolean wait;
 
     @Mixin

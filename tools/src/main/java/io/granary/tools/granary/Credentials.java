@@ -23,7 +23,7 @@ final class Credentials {
             description = "the password of the nodes (default: the environment variable GRANARY_PASSWORD or REDISCLI_AUTH)")
     private @Nullable String password;
 
-    @Option(names = "--askpass", description = "ask for the password on the terminal",
+    @Option(names = "--askpass", description = "prompt for the password",
             interactive = true, arity = "0", prompt = "Password of the cluster: ")
     private @Nullable String typedPassword;
 

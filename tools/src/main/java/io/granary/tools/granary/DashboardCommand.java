@@ -21,9 +21,8 @@ import picocli.CommandLine.Parameters;
 /** {@code granary dashboard}: shows a cluster on a web page until the user stops it. */
 @Command(name = "dashboard",
         description = {
-            "Shows a cluster on a web page that updates itself.",
-            "Opens the page in the browser, prints its address, and runs until Ctrl-C. Only a browser that knows the whole"
-                    + " address, with the token at its end, sees anything."})
+            "Serves a live web UI for a cluster.",
+            "Prints the URL, opens it in a browser, and runs until Ctrl-C. Access requires the token at the end of the URL."})
 final class DashboardCommand implements Callable<Integer> {
 
     private static final int PORT = 7070;
@@ -35,10 +34,10 @@ final class DashboardCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = "--listen", paramLabel = "ADDRESS:PORT",
-            description = "where the page is served (default: 127.0.0.1:" + PORT + ", or the next free port)")
+            description = "the address to listen on (default: 127.0.0.1:" + PORT + ", or the next free port)")
     private @Nullable String listen;
 
-    @Option(names = "--read-only", description = "offer no changes of the cluster on the page")
+    @Option(names = "--read-only", description = "disable actions that change the cluster")
     private boolean readOnly;
 
     @Option(names = "--no-browser", description = "do not open the page in the browser")

@@ -12,8 +12,8 @@ final class DataFolder {
     private static final Path INSTALLED_PROGRAMS = Path.of("/usr");
 
     @Option(names = "--data", paramLabel = "FOLDER",
-            description = "the folder with the files of the nodes (default: data/ beside bin/, or ~/.local/share/granary if only the"
-                    + " system may write there)")
+            description = "the data directory of the local cluster (default: data/ next to bin/, or ~/.local/share/granary for a "
+                    + "system-wide installation)")
     private @Nullable Path folder;
 
     Path path() {

@@ -22,10 +22,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "del-node",
         description = {
             "Removes a node without slots from its cluster.",
-            "If the node is a named voter, a member without a vote gets its vote first; if there is none, the list shrinks. "
-                    + "The replicas of the node get other primaries. Then the other nodes forget the node, and the node is reset. "
-                    + "The node may be down. If it may have the only copy of some writes, the command says so, and asks at a terminal. "
-                    + "If a primary waits for its data, the command always asks."})
+            "If the node is a named voter, its vote first passes to a non-voting member; if there is none, the voter list shrinks. "
+                    + "Its replicas are reassigned, the other nodes forget it, and it is reset. This also works if the node is down. "
+                    + "If it may have the only copy of some writes, the command warns, and asks for confirmation in a terminal. It "
+                    + "always asks if a primary is waiting for the node's data."})
 final class DelNodeCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] NODE",

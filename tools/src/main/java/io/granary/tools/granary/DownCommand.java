@@ -13,10 +13,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code granary down}: stops all nodes of the data folder. */
-@Command(name = "down", description = "Stops the cluster on this machine. `granary up` starts it again.")
+@Command(name = "down", description = "Stops the local cluster. `granary up` starts it again.")
 final class DownCommand implements Callable<Integer> {
 
-    @Option(names = "--wipe", description = "also delete the files of the nodes")
+    @Option(names = "--wipe", description = "also delete the nodes' data")
     private boolean wipe;
 
     @Option(names = "--timeout", defaultValue = "30", paramLabel = "SECONDS",

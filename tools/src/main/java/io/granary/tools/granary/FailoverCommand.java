@@ -31,9 +31,9 @@ import picocli.CommandLine.Parameters;
 @Command(name = "failover",
         description = {
             "Promotes a replica to primary.",
-            "The command returns when all nodes know the new primary. Without an option the old primary hands over, and no "
-                    + "write is lost. With --all-of each primary on a host hands over to a replica on another host, so that "
-                    + "you can stop the host. --force and --takeover state which writes they give up, and ask at a terminal."})
+            "By default this is a planned failover, which loses no writes. The command returns when all nodes know the new primary. "
+                    + "--all-of drains a host for maintenance by failing over each of its primaries to another host. --force and "
+                    + "--takeover report which writes may be lost, and ask for confirmation in a terminal."})
 final class FailoverCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] NODE",
@@ -45,7 +45,7 @@ final class FailoverCommand implements Callable<Integer> {
     private @Nullable Insistence insistence;
 
     @Option(names = "--all-of", paramLabel = "HOST",
-            description = "replace all primaries with slots on this host, by name or address")
+            description = "fail over all primaries with slots on this host, by name or address")
     private @Nullable String hostName;
 
     @Mixin
@@ -59,8 +59,8 @@ final class FailoverCommand implements Callable<Integer> {
         @Option(names = "--force", description = "do not wait for the old primary, which may be down")
         private boolean force;
         @Option(names = "--takeover",
-                description = "do not ask for votes; use it if most voters are down. Named voters are then replaced as by `granary voters "
-                        + "--force`, and the command always asks")
+                description = "skip the election, for use when a majority of the voters is down. Replaces named voters like `granary "
+                        + "voters --force`, and always asks for confirmation")
         private boolean takeover;
 
         Manner manner() {

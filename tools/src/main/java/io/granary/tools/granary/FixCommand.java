@@ -32,9 +32,9 @@ import picocli.CommandLine.Parameters;
 @Command(name = "fix",
         description = {
             "Repairs the slots of a cluster.",
-            "Assigns slots that have no owner, finishes or cancels interrupted moves, and moves keys to the owners of their "
-                    + "slots. The command shows its plan and asks before it starts. It never deletes the last copy of a key. "
-                    + "The exit code is 3 if the cluster is not ok afterwards."})
+            "Assigns uncovered slots, finishes or reverts interrupted migrations, and moves stray keys to their slot's owner. The "
+                    + "command shows its plan and asks for confirmation. It never deletes the last copy of a key. The exit code is 3 "
+                    + "if the cluster is not ok afterwards."})
 final class FixCommand implements Callable<Integer> {
 
     private static final int PATIENCE_MS = 5000;
@@ -51,10 +51,10 @@ final class FixCommand implements Callable<Integer> {
 
     @Option(names = {"--fix-with-unreachable-primaries", "--fix-with-unreachable-masters",
             "--cluster-fix-with-unreachable-primaries", "--cluster-fix-with-unreachable-masters"},
-            description = "give up the primaries that are down. A running replica takes over with the data that it has. The slots of a "
-                    + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys. "
-                    + "If a move of slots is undecided, the cluster also forgets these primaries and their replicas. "
-                    + "If the named voters have lost their majority, running nodes get the votes")
+            description = "abandon the primaries that are down, which can lose data. A running replica is promoted with the data it "
+                    + "has. If there is none, the slots are reassigned empty, and the old primary deletes their keys if it returns. "
+                    + "If a slot migration is undecided, the cluster also forgets these primaries and their replicas. If the named "
+                    + "voters have lost their majority, running nodes replace them")
     private boolean unreachablePrimaries;
 
     @Option(names = {"--replace", "--cluster-replace"},

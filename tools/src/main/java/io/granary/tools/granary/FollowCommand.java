@@ -38,10 +38,10 @@ import picocli.CommandLine.Parameters;
 /** {@code granary follow}: lets a cluster copy the keys of another server or cluster, and follow its changes. */
 @Command(name = "follow",
         description = {
-            "Copies a running server or cluster into a cluster, which then follows all changes.",
-            "Your applications go on meanwhile. `granary take-over` then moves their writes to the cluster. "
-                    + "The command first checks whether the old server uses something that Granary does not have, and never changes "
-                    + "its data. The nodes go on with the copy if you end the command."})
+            "Replicates a running server or cluster, for live migration or disaster recovery.",
+            "Applications keep using the old server until you cut over with `granary take-over`. The command first checks the old "
+                    + "server for unsupported features, and never modifies its data. Replication continues if you interrupt the "
+                    + "command."})
 final class FollowCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "OLD [NEW]",
@@ -56,21 +56,19 @@ final class FollowCommand implements Callable<Integer> {
     private SentinelOptions sentinel = new SentinelOptions();
 
     @Option(names = "--standby",
-            description = "keep NEW as a standby of the Granary cluster OLD, for another region. For two clusters that form a "
-                    + "pair already, renew their addresses and their login")
+            description = "make NEW a cross-region standby of the Granary cluster OLD. If they are already paired, refresh their "
+                    + "addresses and credentials")
     private boolean standby;
 
     @Option(names = "--standalone-server", paramLabel = "N",
-            description = "copy into the Nth standalone server of the cluster, which has 16 databases; 1 is that of the first "
-                    + "standalone-port")
+            description = "copy into the Nth standalone server, which has 16 databases; 1 is the server on the first standalone-port")
     private int standaloneServer;
 
     @Option(names = "--leave-out", paramLabel = "NAME", split = ",",
-            description = "leave out keys of this type, or changes by this command, which Granary does not have. "
-                    + "The check shows the names")
+            description = "skip this unsupported data type or command, as named by the preflight check")
     private List<String> leaveOut = List.of();
 
-    @Option(names = "--dry-run", description = "only check the old server, and say what was checked")
+    @Option(names = "--dry-run", description = "only run the preflight check, and report what it covered")
     private boolean dryRun;
 
     @Mixin

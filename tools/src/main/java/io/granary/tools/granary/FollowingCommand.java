@@ -18,27 +18,26 @@ import picocli.CommandLine.Parameters;
 /** {@code granary following}: shows how far a cluster has followed its source. */
 @Command(name = "following",
         description = {
-            "Shows what a cluster follows, and how far it is.",
-            "During the copy, it shows the progress until the cluster has all keys. With --json, it answers at once."})
+            "Shows the state and lag of replication started with `granary follow`.",
+            "During a full copy, it shows progress until the copy is complete. With --json, it returns immediately."})
 final class FollowingCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
     @Option(names = "--stop",
-            description = "end the copy, the following or the pair. The cluster keeps the keys that it has, and accepts writes")
+            description = "stop replicating, or unpair the sites. The cluster keeps its keys and accepts writes")
     private boolean stop;
 
     @Option(names = "--discard", description = "with --stop: delete the copied keys")
     private boolean discard;
 
     @Option(names = "--copy-again",
-            description = "replace the keys of the cluster with those of an old server that has restarted or lost changes")
+            description = "force a full resync from an old server that has restarted or lost changes, replacing the cluster's keys")
     private boolean copyAgain;
 
     @Option(names = "--open",
-            description = "let the active site of a pair accept writes after a restart, although it cannot ask whether its standby has "
-                    + "taken over")
+            description = "let a restarted active site accept writes without confirming that its standby has not taken over")
     private boolean open;
 
     @Mixin

@@ -25,9 +25,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The {@code granary} command. */
 @Command(
         name = "granary",
-        description = "Runs a Granary cluster on this machine, and manages clusters of Granary, Redis and Valkey.",
+        description = "Runs a local Granary cluster, and manages Granary, Redis and Valkey clusters.",
         preprocessor = WordOrder.class,
-        synopsisSubcommandLabel = "VERB",
+        synopsisSubcommandLabel = "SUBCOMMAND",
         commandListHeading = "",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:done", "1:failed", "2:wrong usage", "3:the cluster is not ok"})
@@ -39,13 +39,13 @@ public final class GranaryCli {
     /** In the order in which the help lists them. */
     private static final List<Task> TASKS = List.of(
             new Task("Run a cluster on this machine", List.of(UpCommand.class, DownCommand.class)),
-            new Task("Watch a cluster", List.of(StatusCommand.class, InfoCommand.class, TopCommand.class, DashboardCommand.class)),
+            new Task("Monitor a cluster", List.of(StatusCommand.class, InfoCommand.class, TopCommand.class, DashboardCommand.class)),
             new Task("Check and repair", List.of(CheckCommand.class, CompareCommand.class, FixCommand.class)),
             new Task("Set up and change nodes", List.of(
                     CreateCommand.class, AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class)),
             new Task("Change settings", List.of(PromiseCommand.class, VotersCommand.class, SetTimeoutCommand.class, CallCommand.class)),
             new Task("Move slots", List.of(ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class)),
-            new Task("Move in, or keep a standby", List.of(
+            new Task("Migrate from Redis, or run a standby", List.of(
                     FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, RejoinCommand.class, ImportCommand.class)),
             new Task("Back up and restore", List.of(
                     BackupCommand.class, RestoreCommand.class, UndoCommand.class, CheckRdbCommand.class, CheckAofCommand.class)),

@@ -33,11 +33,10 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "import",
         description = {
-            "Moves the keys of a server into a cluster.",
-            "The server must run without cluster mode. Its keys go to the same databases of the cluster, or of a standalone server inside "
-                    + "the cluster. The server deletes the keys that have arrived, unless you use --copy. Its functions and the "
-                    + "definitions of its search indexes are copied, with their synonyms. The same command continues an "
-                    + "interrupted import."})
+            "Moves the keys of a non-cluster server into a cluster.",
+            "Keys keep their database numbers, in the cluster or in one of its standalone servers. They are deleted from the source "
+                    + "once transferred, unless you use --copy. Functions, search index definitions and synonyms are copied too. "
+                    + "Repeat the command to resume an interrupted import."})
 final class ImportCommand implements Callable<Integer> {
 
     private static final int PATIENCE_MS = 5000;
@@ -46,34 +45,33 @@ final class ImportCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = {"--from", "--cluster-from"}, required = true, paramLabel = "HOST:PORT",
-            description = "the server with the keys")
+            description = "the source server")
     private @Nullable String from;
 
     @Mixin
     private SourceLogin login = new SourceLogin();
 
-    @Option(names = {"--copy", "--cluster-copy"}, description = "the server keeps its keys")
+    @Option(names = {"--copy", "--cluster-copy"}, description = "keep the keys on the source server")
     private boolean copy;
 
     @Option(names = {"--replace", "--cluster-replace"},
-            description = "overwrite keys, libraries of functions and search indexes that the cluster already has")
+            description = "overwrite existing keys, function libraries and search indexes")
     private boolean replace;
 
     @Option(names = "--search-names", paramLabel = "NAME", split = ",",
-            description = "aliases of search indexes and dictionaries to copy, because Redis does not list them; Granary does")
+            description = "index aliases and dictionaries to copy; needed for a Redis source, which cannot list them")
     private List<String> searchNames = List.of();
 
     @Option(names = {"--migrate-timeout", "--cluster-timeout"}, paramLabel = "MS", defaultValue = "60000",
-            description = "how long to wait for a reply of the server or of a node (default: ${DEFAULT-VALUE} ms)")
+            description = "the timeout for each reply from the source or a node (default: ${DEFAULT-VALUE} ms)")
     private int migrateTimeoutMs;
 
     @Option(names = {"--pipeline", "--cluster-pipeline"}, paramLabel = "N", defaultValue = "200",
-            description = "how many keys are sent at once (default: ${DEFAULT-VALUE})")
+            description = "keys per batch (default: ${DEFAULT-VALUE})")
     private int pipeline;
 
     @Option(names = "--standalone-server", paramLabel = "N",
-            description = "move the keys into the Nth standalone server of the cluster, which has 16 databases; 1 is that of the first "
-                    + "standalone-port")
+            description = "import into the Nth standalone server, which has 16 databases; 1 is the server on the first standalone-port")
     private int standaloneServer;
 
     @Mixin

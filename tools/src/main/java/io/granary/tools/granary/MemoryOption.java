@@ -12,7 +12,7 @@ final class MemoryOption {
     static final String ALTERNATIVE = "With --ignore-maxmemory, the command goes on, and the nodes evict keys or refuse writes";
 
     @Option(names = "--ignore-maxmemory",
-            description = "go on although the keys do not fit into maxmemory or a memory group; the nodes may then evict any keys")
+            description = "proceed even if the keys do not fit in maxmemory or a memory group; the nodes may then evict any keys")
     private boolean ignored;
 
     boolean isIgnored() {

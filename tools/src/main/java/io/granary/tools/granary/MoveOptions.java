@@ -8,19 +8,19 @@ import picocli.CommandLine.Spec;
 /** The options of commands that move slots: how the keys are sent. */
 final class MoveOptions {
 
-    @Option(names = "--classic", description = "move the keys one by one, even if the nodes can hand over whole ranges of slots")
+    @Option(names = "--classic", description = "migrate key by key, even if the nodes support atomic slot migration")
     private boolean classic;
 
     @Option(names = {"--pipeline", "--cluster-pipeline"}, defaultValue = "10", paramLabel = "KEYS",
-            description = "the number of keys in one MIGRATE (default: ${DEFAULT-VALUE}); only for keys that move one by one")
+            description = "keys per MIGRATE in a key-by-key migration (default: ${DEFAULT-VALUE})")
     private int pipeline;
 
     @Option(names = {"--migrate-timeout", "--cluster-timeout"}, defaultValue = "60000", paramLabel = "MS",
-            description = "the timeout of MIGRATE (default: ${DEFAULT-VALUE}); only for keys that move one by one")
+            description = "the MIGRATE timeout in a key-by-key migration (default: ${DEFAULT-VALUE})")
     private int timeoutMs;
 
     @Option(names = {"--replace", "--cluster-replace"},
-            description = "overwrite keys that the target already has; only for keys that move one by one")
+            description = "overwrite existing keys on the target in a key-by-key migration")
     private boolean replace;
 
     @Spec(Spec.Target.MIXEE)

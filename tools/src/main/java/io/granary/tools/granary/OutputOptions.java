@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 /** The option of every verb that prints results: as text for people, or as JSON for programs. */
 final class OutputOptions {
 
-    @Option(names = "--json", description = "print JSON for programs")
+    @Option(names = "--json", description = "print machine-readable JSON")
     private boolean json;
 
     Screen screen(CommandSpec verb) {

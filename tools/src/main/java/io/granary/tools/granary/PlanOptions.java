@@ -10,7 +10,7 @@ final class PlanOptions {
     private boolean dryRun;
 
     @Option(names = "--plan-file", paramLabel = "FILE",
-            description = "only write the plan to a file; `granary apply FILE` carries it out")
+            description = "only save the plan to a file, for `granary apply FILE`")
     private Path file;
 
     /** Whether only the plan is requested, without any move. */

@@ -16,14 +16,14 @@ import picocli.CommandLine.Parameters;
 /** {@code granary promise}: shows or changes what a cluster promises. The exit code is 3 if a node or shard falls short. */
 @Command(name = "promise",
         description = {
-            "Shows or changes what a cluster promises.",
-            "With `on`, no failover loses an acknowledged write, every read at a primary is current, and a shard goes on without a silent "
-                    + "replica. With `zones`, each write is also in two availability zones. The command returns when each node has "
-                    + "applied and saved the change. Nodes that join later take it over."})
+            "Shows, enables or disables strong consistency.",
+            "With `on`, no failover loses an acknowledged write, reads from a primary are linearizable, and a shard continues without "
+                    + "an unresponsive replica. With `zones`, every write is also stored in two availability zones. The command "
+                    + "returns when all nodes have applied and saved the setting. Nodes that join later inherit it."})
 final class PromiseCommand implements Callable<Integer> {
 
     /** Describes the option of the verbs that create a cluster. */
-    static final String OPTION = "no failover loses an acknowledged write, and every read at a primary is current: as `granary promise on`";
+    static final String OPTION = "enable strong consistency, like `granary promise on`";
 
     @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] [PROMISE]",
             description = "any node of the cluster (default: the cluster of `granary up`), then on, zones or off")

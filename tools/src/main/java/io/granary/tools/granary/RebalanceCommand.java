@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary rebalance}: moves slots so that every primary has its share of the slots, keys, memory or load. */
-@Command(name = "rebalance", description = "Balances the primaries of a cluster, and moves as few slots as possible.")
+@Command(name = "rebalance", description = "Balances slots across the primaries, moving as few as possible.")
 final class RebalanceCommand implements Callable<Integer> {
 
     private static final int MS_PER_SECOND = 1000;
@@ -36,13 +36,12 @@ final class RebalanceCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = "--by", defaultValue = "slots", paramLabel = "WHAT",
-            description = "what to balance: slots, keys, memory or load (default: ${DEFAULT-VALUE}). Load is the processor "
-                    + "time that nodes report in CLUSTER SLOT-STATS")
+            description = "what to balance: slots, keys, memory or load (default: ${DEFAULT-VALUE}). Load is the CPU time in CLUSTER "
+                    + "SLOT-STATS")
     private Measure measure = Measure.SLOTS;
 
     @Option(names = {"--weight", "--cluster-weight"}, arity = "1..*", paramLabel = "NODE=W",
-            description = "the weight of a primary; others have the weight 1. A primary with the weight 0 gives away all its "
-                    + "slots")
+            description = "the relative weight of a primary (default: 1); 0 moves all slots off it")
     private List<Weight> weights = List.of();
 
     @Option(names = {"--threshold", "--cluster-threshold"}, defaultValue = "2", paramLabel = "PERCENT",
@@ -54,7 +53,7 @@ final class RebalanceCommand implements Callable<Integer> {
     private boolean useEmpty;
 
     @Option(names = "--zones",
-            description = "also let replicas exchange their primaries, so that no shard is in one availability zone or on one host")
+            description = "also reassign replicas, so that no shard is confined to one availability zone or host")
     private boolean zones;
 
     @Option(names = "--sample", defaultValue = "5", paramLabel = "SECONDS",

@@ -27,17 +27,17 @@ import picocli.CommandLine.Parameters;
 /** {@code granary rejoin}: saves the surplus of a closed site, and makes it the standby of the site that has taken over. */
 @Command(name = "rejoin",
         description = {
-            "Makes the old site the standby after take-over --lost.",
-            "First it saves the surplus: the keys whose last changes never reached the other site. It tells for which slots it cannot "
-                    + "name these keys. Then it asks, and the site replaces its data by a copy of the other site. After an interruption, "
-                    + "repeat it with the same folder."})
+            "Turns the old site into the standby after take-over --lost.",
+            "First saves the surplus, the keys whose last changes were never replicated, and reports the slots for which that list "
+                    + "may be incomplete. After confirmation, the site's data is replaced with a copy of the other site. To resume "
+                    + "after an interruption, repeat the command with the same directory."})
 final class RejoinCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
     @Option(names = "--surplus", required = true, paramLabel = "FOLDER",
-            description = "a new folder for the surplus, with room for a backup of the whole site")
+            description = "a new directory for the surplus, with enough space for a full backup of the site")
     private Path folder = Path.of("");
 
     @Mixin

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary reshard}: moves slots from other primaries to one primary. */
-@Command(name = "reshard", description = "Moves slots to a primary. The command asks for missing options.")
+@Command(name = "reshard", description = "Migrates slots to a primary. Prompts for any missing options.")
 final class ReshardCommand implements Callable<Integer> {
 
     private static final String ALL = "all";
@@ -30,14 +30,14 @@ final class ReshardCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = {"--from", "--cluster-from"}, split = ",", paramLabel = "NODE",
-            description = "the primaries that give away slots, by ID or address, or `all`")
+            description = "the source primaries, by ID or address, or `all`")
     private @Nullable List<String> from;
 
     @Option(names = {"--to", "--cluster-to"}, paramLabel = "NODE", description = "the primary that receives the slots")
     private @Nullable String to;
 
     @Option(names = {"--slots", "--cluster-slots"}, paramLabel = "N",
-            description = "the number of slots; each source gives away a share in proportion to its slots")
+            description = "the number of slots, taken from the sources in proportion to how many they own")
     private @Nullable Integer count;
 
     @Option(names = "--ranges", paramLabel = "RANGES",

@@ -41,8 +41,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code granary restore}: writes the keys of a backup into a cluster, which may have another number of nodes. */
 @Command(name = "restore",
-            description = "Writes a backup into a cluster. The cluster may have other nodes than before, and may run Granary, "
-                    + "Redis or Valkey.")
+            description = "Restores a backup or RDB files into a Granary, Redis or Valkey cluster of any topology.")
 final class RestoreCommand implements Callable<Integer> {
 
     /** Writes the files of a backup. */
@@ -59,18 +58,18 @@ final class RestoreCommand implements Callable<Integer> {
     private record Source(Path folder, String task, List<Backup.Part> parts, SavedState shared, Writing writing) {}
 
     @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] FOLDER",
-            description = {ClusterOptions.ANY_NODE, "then the folder of the backup, or RDB files of any server"})
+            description = {ClusterOptions.ANY_NODE, "followed by the backup directory, or RDB files from any server"})
     private List<String> words = List.of();
 
     @Option(names = "--replace",
-            description = "allow a cluster that contains keys; keys of the backup overwrite keys with the same name")
+            description = "allow a non-empty cluster, and overwrite keys with the same name")
     private boolean replace;
 
     @Option(names = "--ranges", paramLabel = "RANGES", description = "only restore keys of these slots, for example 0-100,200")
     private SlotSet slots = SlotSet.ALL;
 
     @Option(names = "--at", paramLabel = "TIME", converter = SecondInTime.class,
-            description = "the second to restore from a continuous backup, for example '2026-12-20 22:15:03'")
+            description = "the point in time to restore from a continuous backup, for example '2026-12-20 22:15:03'")
     private @Nullable Instant time;
 
     @Option(names = "--match", paramLabel = "PATTERN", parameterConsumer = AnyText.class,
@@ -78,12 +77,12 @@ final class RestoreCommand implements Callable<Integer> {
     private String pattern = "*";
 
     @Option(names = "--prefix", paramLabel = "TEXT", parameterConsumer = AnyText.class,
-            description = "restore the keys beside the present ones: put this text in front of their names")
+            description = "add this prefix to the key names, to restore them next to the live keys")
     private String prefix = "";
 
     @Option(names = "--standalone-server", paramLabel = "N",
-            description = "write the keys into the Nth standalone server of the cluster, for example those of a redis-server with several "
-                    + "databases; 1 is that of the first standalone-port")
+            description = "restore into the Nth standalone server, for example from a redis-server with multiple databases; 1 is the "
+                    + "server on the first standalone-port")
     private int standaloneServer;
 
     @Mixin

@@ -17,10 +17,10 @@ final class SentinelOptions {
     private static final String PASSWORD = "GRANARY_SENTINEL_PASSWORD";
 
     @Option(names = "--sentinel-name", paramLabel = "NAME",
-            description = "the name by which the Sentinel OLD knows the server (default: its only one)")
+            description = "the service name at the Sentinel OLD (default: the only one it monitors)")
     private @Nullable String name;
 
-    @Option(names = "--sentinel-user", paramLabel = "NAME", description = "the user whose password is --sentinel-pass")
+    @Option(names = "--sentinel-user", paramLabel = "NAME", description = "the user to authenticate as at the Sentinel")
     private @Nullable String user;
 
     @Option(names = "--sentinel-pass", paramLabel = "PASSWORD", parameterConsumer = AnyText.class,

@@ -17,15 +17,15 @@ final class SourceLogin {
     private static final String PASSWORD = "GRANARY_FROM_PASSWORD";
 
     @Option(names = {"--from-user", "--cluster-from-user"}, paramLabel = "NAME",
-            description = "the user to authenticate as at this server")
+            description = "the user to authenticate as at the source server")
     private @Nullable String user;
 
     @Option(names = {"--from-pass", "--from-password", "--cluster-from-pass"}, paramLabel = "PASSWORD", parameterConsumer = AnyText.class,
-            description = "the password of this server (default: the environment variable " + PASSWORD + ")")
+            description = "the source server's password (default: the environment variable " + PASSWORD + ")")
     private @Nullable String password;
 
     @Option(names = {"--from-askpass", "--cluster-from-askpass"},
-            description = "ask for the password of this server on the terminal",
+            description = "prompt for the source server's password",
             interactive = true, arity = "0", prompt = "Password of the server: ")
     private @Nullable String typedPassword;
 

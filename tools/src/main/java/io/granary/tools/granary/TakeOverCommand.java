@@ -22,13 +22,14 @@ import picocli.CommandLine.Parameters;
 /** {@code granary take-over}: moves the writes from the source to the cluster that follows it. */
 @Command(name = "take-over",
         description = {
-            "Lets a cluster take over from the server that it follows.",
-            "The old server lets writes wait until the cluster has the last change, usually for less than a second. Then it refuses them "
-                    + "and disconnects its clients, and the cluster accepts writes. No write is lost. If a step fails, the nodes undo the "
-                    + "others, also if this command was ended meanwhile.",
-            "At a standby, the two sites swap their roles: the old site becomes the standby, without a new copy. Writes are refused for "
-                    + "a moment, and none is lost. Once the old site is closed, the nodes complete the switch after any failure. "
-                    + "The command first names the settings of the active site that the standby lacks, and then asks at a terminal."})
+            "Cuts over from the followed server, or promotes a standby.",
+            "The old server pauses writes until the cluster has caught up, usually for less than a second. It is then fenced and its "
+                    + "clients are disconnected, and the cluster starts accepting writes. No writes are lost. If a step fails, the "
+                    + "nodes roll back, even if this command has been interrupted.",
+            "On a standby, this is a planned switchover: the old site becomes the standby, without a full resync. Writes are briefly "
+                    + "rejected, but none are lost. Once the old site is fenced, the nodes complete the switchover after any failure. "
+                    + "If the standby lacks settings of the active site, the command lists them and asks for confirmation in a "
+                    + "terminal."})
 final class TakeOverCommand implements Callable<Integer> {
 
     private static final int LAG_MS_MAX = 1000;
@@ -37,13 +38,14 @@ final class TakeOverCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = "--writers-stopped",
-            description = "take over although the old server cannot refuse all writes; you have stopped the applications that write")
+            description = "proceed even though the old server cannot be fenced, because you have stopped all writers")
     private boolean writersStopped;
 
-    @Option(names = "--lost", description = "let a standby take over although the active site is gone. States what may be lost, and asks")
+    @Option(names = "--lost", description = "promote a standby whose active site is gone. Reports what may be lost, and asks for "
+            + "confirmation")
     private boolean lost;
 
-    @Option(names = "--incomplete", description = "with --lost: take over although some slots may lack keys")
+    @Option(names = "--incomplete", description = "with --lost: proceed even if some slots may be missing keys")
     private boolean incomplete;
 
     @Mixin

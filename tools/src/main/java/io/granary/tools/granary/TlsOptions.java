@@ -14,14 +14,14 @@ import picocli.CommandLine.Spec;
 /** The TLS options of every command that connects to nodes. Their names are those of redis-cli. */
 final class TlsOptions {
 
-    @Option(names = "--tls", description = "encrypt connections; you can also name a node as rediss://HOST:PORT")
+    @Option(names = "--tls", description = "use TLS; a rediss://HOST:PORT address does the same")
     private boolean on;
 
     @Option(names = "--cacert", paramLabel = "FILE",
-            description = "a file with trusted authorities (PEM; default: the authorities of the Java installation)")
+            description = "a file of trusted CA certificates (PEM; default: the Java trust store)")
     private @Nullable Path authorities;
 
-    @Option(names = "--cacertdir", paramLabel = "FOLDER", description = "a folder with trusted authorities")
+    @Option(names = "--cacertdir", paramLabel = "FOLDER", description = "a directory of trusted CA certificates")
     private @Nullable Path authorityFolder;
 
     @Option(names = "--cert", paramLabel = "FILE", description = "the client certificate (PEM)")
@@ -33,7 +33,7 @@ final class TlsOptions {
     @Option(names = "--sni", paramLabel = "HOST", description = "the server name to send to the node (SNI)")
     private @Nullable String serverName;
 
-    @Option(names = "--insecure", description = "accept any certificate of a node")
+    @Option(names = "--insecure", description = "skip certificate verification")
     private boolean trustsAll;
 
     @Spec(Spec.Target.MIXEE)

@@ -35,10 +35,10 @@ final class TopCommand implements Callable<Integer> {
     private List<String> node = List.of();
 
     @Option(names = {"-n", "--interval"}, defaultValue = "2", paramLabel = "SECONDS",
-            description = "the time between two updates (default: ${DEFAULT-VALUE})")
+            description = "the refresh interval (default: ${DEFAULT-VALUE})")
     private double intervalSeconds;
 
-    @Option(names = "--once", description = "show it only once; --json does the same")
+    @Option(names = "--once", description = "print once and exit; implied by --json")
     private boolean once;
 
     @Mixin

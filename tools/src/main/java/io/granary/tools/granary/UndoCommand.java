@@ -27,9 +27,9 @@ import picocli.CommandLine.Parameters;
 /** {@code granary undo}: brings back the keys that FLUSHALL has deleted. */
 @Command(name = "undo",
         description = {
-            "Brings back the keys that FLUSHALL or FLUSHDB has deleted in the last minutes.",
-            "Each primary still has its deleted keys for undo-flush-seconds, unless the machine needs their memory. Keys that were written "
-                    + "since stay as they are."})
+            "Recovers the keys deleted by a recent FLUSHALL or FLUSHDB.",
+            "Each primary retains flushed keys for undo-flush-seconds, unless memory runs low. Keys written since the flush are not "
+                    + "overwritten."})
 final class UndoCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT",
@@ -37,7 +37,7 @@ final class UndoCommand implements Callable<Integer> {
             + "(default: the cluster of `granary up`)")
     private List<String> node = List.of();
 
-    @Option(names = {"--dry-run", "-n"}, description = "only show how many keys can come back")
+    @Option(names = {"--dry-run", "-n"}, description = "only show how many keys are recoverable")
     private boolean dryRun;
 
     @Mixin

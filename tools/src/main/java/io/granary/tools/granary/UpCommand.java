@@ -40,7 +40,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code granary up}: starts a cluster on this machine, or the stopped nodes of an existing one. */
-@Command(name = "up", description = "Starts a cluster on this machine in the background. The first start creates the cluster.")
+@Command(name = "up", description = "Starts a local cluster in the background, creating it on first use.")
 final class UpCommand implements Callable<Integer> {
 
     private static final int ANSWER_MS_MAX = 5000;
@@ -51,11 +51,11 @@ final class UpCommand implements Callable<Integer> {
             "port", "dir", "logfile", "daemonize", "cluster-enabled", "cluster-config-file");
 
     @Option(names = "--nodes", paramLabel = "N",
-            description = "how many nodes (default: those of the data folder, else " + LocalCluster.NODES + ")")
+            description = "the number of nodes (default: as in the data directory, else " + LocalCluster.NODES + ")")
     private @Nullable Integer nodes;
 
     @Option(names = "--replicas", paramLabel = "R",
-            description = "the number of replicas of each primary in a new cluster (default: 1 with a witness, or six nodes or more)")
+            description = "replicas per primary in a new cluster (default: 1 if there is a witness or at least six nodes)")
     private @Nullable Integer replicas;
 
     @Option(names = "--promise", description = PromiseCommand.OPTION + ". A new cluster also gets the append-only file")
@@ -64,30 +64,28 @@ final class UpCommand implements Callable<Integer> {
     @Option(names = "--voters", description = VotersCommand.OPTION)
     private boolean voters;
 
-    @Option(names = "--witness", description = "as --voters, and the last node is a witness: it votes, and has no data")
+    @Option(names = "--witness", description = "like --voters, but the last node is a witness, which votes and stores no keys")
     private boolean witness;
 
     @Option(names = "--port", paramLabel = "PORT",
-            description = "the first node's port, the others follow (default: that of the data folder's first node, else "
-                    + LocalCluster.FIRST_PORT + "); with this option, applications without cluster support use the port before it")
+            description = "the first of the nodes' consecutive ports (default: as in the data directory, else "
+                    + LocalCluster.FIRST_PORT + "); with this option, the standalone port is the one just below it")
     private @Nullable Integer port;
 
     @Option(names = "--standalone-servers", paramLabel = "N",
-            description = "how many servers for applications without cluster support, 1 to 4 (default: as many as before, else 1)")
+            description = "the number of standalone servers for non-cluster clients, 1 to 4 (default: unchanged, else 1)")
     private @Nullable Integer standaloneServers;
 
     @Option(names = "--sentinel-port", paramLabel = "PORT",
-            description = "let new nodes answer as Sentinels: the first node on this port, the others on the following ones")
+            description = "serve the Sentinel protocol from new nodes, on consecutive ports starting here")
     private @Nullable Integer sentinelPort;
 
     @Option(names = "--replica-port", paramLabel = "PORT",
-            description = "let replicas serve reads to the clients of --sentinel-port: the first new node on this port, the others on "
-                    + "the following ones")
+            description = "serve replica reads to --sentinel-port clients from new nodes, on consecutive ports starting here")
     private @Nullable Integer replicaPort;
 
     @Option(names = "--metrics-port", paramLabel = "PORT",
-            description = "let new nodes serve /metrics, /healthz and /readyz: the first node on this port, the others on the "
-                    + "following ones")
+            description = "serve /metrics, /healthz and /readyz from new nodes, on consecutive ports starting here")
     private @Nullable Integer metricsPort;
 
     @Option(names = "--directive", paramLabel = "LINE",
@@ -99,12 +97,12 @@ final class UpCommand implements Callable<Integer> {
     private int timeoutSeconds;
 
     @Option(names = "--from", paramLabel = "HOST:PORT",
-            description = "copy the data of this running cluster into the new one, for tests; both have the same password")
+            description = "clone this running cluster's data into the new one, for testing; both use the same password")
     private @Nullable String source;
 
     @Option(names = "--rescue",
-            description = "restart the nodes and give the user all rights, after a rule has locked out this tool; with -a, it gets "
-                    + "this password")
+            description = "recover from an ACL lockout: restart the nodes and grant the user all permissions; with -a, also set its "
+                    + "password")
     private boolean rescue;
 
     @Mixin

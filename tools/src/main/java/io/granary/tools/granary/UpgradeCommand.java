@@ -27,10 +27,10 @@ import picocli.CommandLine.Parameters;
 /** {@code granary upgrade}: restarts all nodes with a new version, while clients are served. */
 @Command(name = "upgrade",
         description = {
-            "Restarts all nodes of a cluster with a new version, one after the other, while clients are served.",
-            "Install the new version on all machines first. In each shard the replicas restart first. Then a replica takes over, and "
-                    + "the former primary restarts. The command checks the cluster before each step. It stops at the first problem, and "
-                    + "says what to do and how to continue."})
+            "Performs a rolling upgrade, restarting one node at a time while the cluster serves clients.",
+            "Install the new version on all machines first. In each shard, the command restarts the replicas, fails over, and "
+                    + "restarts the former primary. It checks the cluster before each step, stops at the first problem, and explains "
+                    + "how to resume."})
 final class UpgradeCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
@@ -55,13 +55,13 @@ final class UpgradeCommand implements Callable<Integer> {
     }
 
     @Option(names = "--since", paramLabel = "TIME", converter = SecondInTime.class,
-            description = "continue the upgrade that began at this time: nodes that have started since are done")
+            description = "resume the upgrade that began at this time, skipping nodes that have restarted since")
     private @Nullable Instant since;
 
-    @Option(names = "--same-version", description = "a plain restart: accept nodes that come back with the build that they had")
+    @Option(names = "--same-version", description = "do a rolling restart: accept nodes that come back with the same build")
     private boolean sameVersion;
 
-    @Option(names = "--ignore-unsaved", description = "restart nodes even if they lose settings or users that exist only in their memory")
+    @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")
     private boolean ignoreUnsaved;
 
     @Option(names = {"--dry-run", "-n"}, description = "only show the order and the commands")

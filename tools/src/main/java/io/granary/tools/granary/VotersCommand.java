@@ -21,27 +21,27 @@ import picocli.CommandLine.Parameters;
 @Command(name = "voters",
         description = {
             "Shows or changes which nodes vote.",
-            "By default the primaries with slots vote, so a failover needs three shards. Named voters may have any role, so three nodes "
-                    + "are enough. Name three or five, on different machines. Clients are served during a change. The exit code is 3 "
-                    + "if no majority of the voters runs."})
+            "By default the primaries with slots vote, so automatic failover requires three shards. Named voters can have any role, "
+                    + "so three nodes are enough for high availability. Choose three or five, on different machines. The cluster "
+                    + "keeps serving during a change. The exit code is 3 if no majority of the voters is running."})
 final class VotersCommand implements Callable<Integer> {
 
     /** Describes the option of the verbs that create a cluster. */
-    static final String OPTION = "name three voters, so that one or two shards fail over by themselves: see `granary voters`";
+    static final String OPTION = "name three voters, so that one or two shards fail over automatically: see `granary voters`";
     static final String NEEDS_REPLICAS = "a failover needs replicas: add --replicas 2 for one shard of three nodes, or --replicas 1";
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
-    @Option(names = "--set", paramLabel = "NODES", description = "name these voters, by ID or address, with commas between them")
+    @Option(names = "--set", paramLabel = "NODES", description = "a comma-separated list of voters, by ID or address")
     private @Nullable String names;
 
     @Option(names = "--owners", description = "let the primaries with slots vote again, as Redis, Valkey and Granary 0.4.0 require")
     private boolean owners;
 
     @Option(names = "--force",
-            description = "if the majority is lost for good or a change is stuck, give the votes to the nodes of --set, or else to nodes "
-                    + "that answer. The command states the possible loss, and asks")
+            description = "if the majority is permanently lost or a change is stuck, give the votes to the --set nodes, or else to "
+                    + "reachable nodes. Reports what may be lost, and asks for confirmation")
     private boolean force;
 
     @Mixin

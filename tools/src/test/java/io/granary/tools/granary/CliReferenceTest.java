@@ -37,7 +37,7 @@ class CliReferenceTest {
         CommandSpec check = granary.subcommands().get("check").getCommandSpec();
         List<String> common = Stream.concat(check.positionalParameters().stream().map(CliReferenceTest::row), commonOptions().stream()
                 .filter(option -> !option.hidden()).map(CliReferenceTest::row)).toList();
-        StringBuilder text = new StringBuilder("\n## Common options\n\nOf every verb that names them.\n" + rows(common));
+        StringBuilder text = new StringBuilder("\n## Common options\n\nMost subcommands accept these options.\n" + rows(common));
         granary.subcommands().forEach((verb, line) -> {
             if (!verb.equals("help")) {
                 text.append(verb(line.getCommandSpec(), Set.copyOf(common)));
@@ -63,8 +63,8 @@ class CliReferenceTest {
                 + (parameters.isEmpty() ? "" : " " + parameters) + "\n```\n"
                 + rows(Stream.concat(verb.positionalParameters().stream().map(CliReferenceTest::row),
                         options.stream().map(CliReferenceTest::row)).filter(row -> !common.contains(row)).toList())
-                + (takesAll ? "\nAnd the [common options](#common-options).\n"
-                        : shared.isEmpty() ? "" : "\nAnd these [common options](#common-options): " + shared + ".\n");
+                + (takesAll ? "\nAlso accepts the [common options](#common-options).\n"
+                        : shared.isEmpty() ? "" : "\nAlso accepts these [common options](#common-options): " + shared + ".\n");
     }
 
     private static String synopsis(PositionalParamSpec parameter) {
