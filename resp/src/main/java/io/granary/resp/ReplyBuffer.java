@@ -7,13 +7,16 @@ import static io.granary.resp.Segments.setShort;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +40,7 @@ public final class ReplyBuffer implements AutoCloseable {
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final short LINE_END = '\n' << 8 | '\r';
 
-    private final ByteBufAllocator allocator;
+    private final Supplier<ByteBuf> chunks;
     private final List<ByteBuf> full = new ArrayList<>();
     private long fullBytes;
 
@@ -51,7 +54,17 @@ public final class ReplyBuffer implements AutoCloseable {
     private LongConsumer watcher = _ -> { };
 
     public ReplyBuffer(ByteBufAllocator allocator) {
-        this.allocator = allocator;
+        this(() -> allocator.directBuffer(CHUNK_BYTES, CHUNK_BYTES));
+    }
+
+    private ReplyBuffer(Supplier<ByteBuf> chunks) {
+        this.chunks = chunks;
+    }
+
+    /** A buffer that only measures replies: all its chunks share the same memory. It need not be closed. */
+    public static ReplyBuffer counting() {
+        ByteBuffer shared = ByteBuffer.allocateDirect(CHUNK_BYTES);
+        return new ReplyBuffer(() -> Unpooled.wrappedBuffer(shared).clear());
     }
 
     /** Sets what is told the size of a buffer that grows, a megabyte at a time. It may end the current reply with an exception. */
@@ -259,7 +272,7 @@ public final class ReplyBuffer implements AutoCloseable {
             }
             used.release();
         }
-        return allocator.directBuffer(CHUNK_BYTES, CHUNK_BYTES);
+        return chunks.get();
     }
 
     /**

@@ -31,6 +31,8 @@ final class JsonEdit implements AutoCloseable {
 
     /** The buffer of a call for the copy of a document. */
     private static final int BUFFER = 1;
+    /** A copied document is in a buffer that grows, and then in its new tree. */
+    private static final int COPIES = 3;
 
     private static final CommandException TOO_DEEP = new CommandException("ERR recursion limit exceeded");
 
@@ -79,6 +81,7 @@ final class JsonEdit implements AutoCloseable {
             document = new LargeDocument(tree);
         } else if (document == null) {
             Document original = JsonValue.document(call, record);
+            call.requireMemory(COPIES * original.length());
             original.copy(0, original.length(), copy);
             document = new BufferedDocument(copy);
         }
@@ -106,6 +109,9 @@ final class JsonEdit implements AutoCloseable {
     void requireLength(long more) {
         if (more > 0 && editor.document().length() + more > call.settings().stringBytesMax()) {
             throw Errors.STRING_TOO_LONG;
+        }
+        if (changes == 0) {
+            call.requireMemory(inTree ? more : COPIES * more);
         }
     }
 

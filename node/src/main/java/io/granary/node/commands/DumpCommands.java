@@ -29,6 +29,7 @@ import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -94,7 +95,7 @@ public final class DumpCommands {
         if (ValueCheck.marksDamage(DataTypes.KINDS.of(call.store(), record), call.store(), record)) {
             throw ValueCheck.error(call.store(), record);
         }
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment payload = ValuePayload.of(call.store(), record, compression.value(), arena);
             call.reply().bulk(payload, 0, payload.byteSize());
         }

@@ -45,10 +45,12 @@ final class CommandsOfScripts implements ScriptExecution {
     }
 
     @Override
-    public void run(Caller caller, Command<NodeCall> command, Request request, Consumer<ByteBuf> reply) {
+    public long run(Caller caller, Command<NodeCall> command, Request request, Consumer<ByteBuf> reply) {
         execution.runInside(caller, command, request);
+        long bytes = buffers.replies().size();
         buffers.replies().drain(reply);
         buffers.replies().reuse();
+        return bytes;
     }
 
     @Override

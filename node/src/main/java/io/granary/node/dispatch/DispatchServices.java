@@ -53,6 +53,8 @@ public final class DispatchServices {
     private final BusyScripts busyScripts;
     private final UnitLog log;
     private final MemoryGuard memory;
+    private final Overdraft overdraft;
+    private final Demands demands;
     private final Monitors monitors;
     private final SlowLog slowLog;
     private final ObservedCalls observed;
@@ -98,6 +100,8 @@ public final class DispatchServices {
         this.pauseBarrier = pauseBarrier;
         this.log = log;
         this.memory = memory;
+        this.overdraft = new Overdraft(condition.budget(), keyspace, memory);
+        this.demands = new Demands(table);
         this.monitors = monitors;
         this.slowLog = slowLog;
         this.observed = observed;
@@ -225,6 +229,14 @@ public final class DispatchServices {
 
     MemoryGuard memory() {
         return memory;
+    }
+
+    Overdraft overdraft() {
+        return overdraft;
+    }
+
+    Demands demands() {
+        return demands;
     }
 
     public Monitors monitors() {

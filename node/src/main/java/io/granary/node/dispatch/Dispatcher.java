@@ -19,6 +19,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestDecoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.memory.AllocationGate;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -135,6 +136,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** What this loop has counted of each slot; null without a cluster. */
     public @Nullable SlotCounts slotCounts() {
         return slotCounts;
+    }
+
+    /** The gate that a thread has to install while it runs the units of this dispatcher. */
+    public AllocationGate gate() {
+        return call.memory();
     }
 
     public DispatchServices services() {
@@ -303,7 +309,13 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         if (session.tracking() != null) {
             session.tracking().requestsCame();
         }
-        int next = runAll(session, in, from, to);
+        int next;
+        AllocationGate previous = AllocationGate.install(gate());
+        try {
+            next = runAll(session, in, from, to);
+        } finally {
+            AllocationGate.install(previous);
+        }
         if (slotCounts != null) {
             slotCounts.settle();
         }

@@ -519,7 +519,7 @@ final class Execution {
     /** Runs the queued commands of a transaction inside EXEC. */
     void run(Caller caller, CommandQueue queue) {
         long began = time.lapNanos();
-        queue.forEach(services.table(), queued, (command, request) -> {
+        queue.forEach(services.table(), queued, QueuedCommands.withinMemory(queue, call, (command, request) -> {
             // The rights may have changed since the command was queued.
             CommandException refusal = admission.permissions().refusalInExec(caller, command, request);
             if (refusal == null) {
@@ -531,7 +531,7 @@ final class Execution {
             } else {
                 reply.error(refusal.text());
             }
-        });
+        }));
         // The time of EXEC includes all its commands.
         time.lapSince(began);
     }

@@ -1,7 +1,6 @@
 package io.granary.node.dispatch;
 
 import io.granary.node.changes.UnitLog;
-import io.granary.node.client.ClientSession;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.Transaction;
@@ -37,7 +36,7 @@ final class LockedExecution {
     private final UnitLog log;
     private final Refusals refusals;
     private final LoopStatistics statistics;
-    private final LongReplies longReplies;
+    private final UnitMemory memory;
     /** A field, so that a command creates no object for it. */
     private final IntFunction<InternalCommands> addedIn = this::addedIn;
 
@@ -57,10 +56,8 @@ final class LockedExecution {
         this.log = services.log();
         this.refusals = refusals;
         this.statistics = statistics;
-        longReplies = new LongReplies(services.condition().budget());
-        // the client does not get the replies that its script reads
-        replies.watch(bytes -> longReplies.check(bytes, waiting -> !call.isOfScript()
-                && call.caller() instanceof ClientSession client && client.endsIfSlow(waiting)));
+        memory = call.memory();
+        replies.watch(memory::replyGrew);
     }
 
     /** Begins an admitted unit, which may run commands inside it. */
@@ -92,7 +89,9 @@ final class LockedExecution {
         long errors = reply.errors();
         Command<NodeCall> command = unit.command();
         int slot = unit.slot();
+        memory.beginInner(call);
         boolean completed = body(unit, command.body(), slot, nowMs);
+        memory.endInner(command, completed);
         if (call.recording()) {
             record(command, slot, completed);
             if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE && !call.effects().isEmpty()) {
@@ -157,30 +156,32 @@ final class LockedExecution {
         long mark = replies.mark();
         long errors = reply.errors();
         long inside = errorsInside;
+        boolean writes = command.is(CommandFlag.WRITE);
+        memory.enter();
         try {
             int database = call.caller().database();
             int its = slot >= 0 ? slot : services.keyspace().numbers().homeSlot(database);
             call.begin(request, database, its, nowMs, command.firstKey(), unit.hash());
             call.checkKeysOf(command);
-            call.writes((command.flagBits() & CommandFlag.WRITE.bit()) != 0);
+            call.writes(writes);
             if (call.database() >= StandaloneDatabases.FIRST) {
                 requireReplicasThatKnow(command);
             }
-            longReplies.begin((command.flagBits() & CommandFlag.WRITE.bit()) != 0);
+            memory.beginBody(command, writes, its);
             try {
                 body.run(call);
             } catch (CommandException | HeldLongException | MemoryExhaustedException | ArgumentTooLongException
-                    | ReplyTooLongException | StepEndedException refusal) {
+                    | StepEndedException refusal) {
                 call.followUps().run(call.caller(), command, request, false, addedIn);
                 throw refusal;
             } catch (RuntimeException fault) {
                 throw explained(unit, slot, fault);
             } finally {
-                longReplies.end();
+                memory.endBody();
             }
             call.followUps().run(call.caller(), command, request, true, addedIn);
             call.noteReads(command);
-            if ((command.flagBits() & CommandFlag.WRITE.bit()) != 0) {
+            if (writes) {
                 statistics.changed(call.changes());
             }
             if (reply.errors() - errors > errorsInside - inside) {
@@ -195,21 +196,20 @@ final class LockedExecution {
             refusals.error(String.valueOf(busy.getMessage()));
         } catch (MemoryExhaustedException _) {
             replies.rewind(mark);
-            refusals.error(Errors.OUT_OF_MEMORY.text());
+            refusals.error((memory.wasRefused() ? Errors.BEYOND_LIMIT : Errors.OUT_OF_MEMORY).text());
         } catch (ArgumentTooLongException _) {
             replies.rewind(mark);
             refusals.error("ERR an argument is longer than this command takes");
-        } catch (ReplyTooLongException end) {
-            replies.rewind(mark);
-            refusals.error(String.valueOf(end.getMessage()));
         } catch (StepEndedException pause) {
             replies.rewind(mark);
-            if ((command.flagBits() & CommandFlag.WRITE.bit()) != 0) {
+            if (writes) {
                 statistics.changed(call.changes());
             }
             throw pause;
         } catch (RuntimeException | Error fault) {
             throw services.faults().inBody(command, request, changing(unit), fault);
+        } finally {
+            memory.leave();
         }
         return false;
     }

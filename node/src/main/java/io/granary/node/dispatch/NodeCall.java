@@ -7,7 +7,6 @@ import io.granary.node.client.KeyTracking;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
-import io.granary.node.process.MemoryBudget;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CallSettings;
@@ -40,6 +39,7 @@ public class NodeCall extends SlotCall {
     private final NodeCondition condition;
     private final ReplicaExpiries replicaExpiries;
     private final boolean ofScript;
+    private final UnitMemory memory;
     private @Nullable KeptLocks kept;
     /** Set by {@link #begin}, before any command runs. */
     @SuppressWarnings("NullAway.Init")
@@ -58,26 +58,27 @@ public class NodeCall extends SlotCall {
     NodeCall(
             NestedExecution nested, DispatchServices services, Permissions permissions, ReplyBatch answers, BlockedOnKeys waits,
             ReplyWriter reply, RandomGenerator random) {
-        this(nested, services, permissions, answers, waits, reply, services.callSettings(), random, new Effects(), false);
+        this(nested, services, permissions, answers, waits, reply, services.callSettings(), random, new Effects(), null);
     }
 
     /** Creates the call for commands of woken clients, whose client is on another event loop. */
     NodeCall(DispatchServices services, Permissions permissions, ReplyWriter reply, RandomGenerator random) {
-        this(null, services, permissions, null, null, reply, services.callSettings(), random, new Effects(), false);
+        this(null, services, permissions, null, null, reply, services.callSettings(), random, new Effects(), null);
     }
 
     /** Creates the call for the commands of scripts. Their changes belong to the unit of the command that runs the script. */
     NodeCall(ReplyWriter reply, NodeCall script) {
         this(script.nested, script.services, script.permissions, script.answers, null, reply, script.settings(), script.random(),
-                script.effects(), true);
+                script.effects(), script.memory);
     }
 
     private NodeCall(
             @Nullable NestedExecution nested, DispatchServices services, Permissions permissions, @Nullable ReplyBatch answers,
             @Nullable BlockedOnKeys waits, ReplyWriter reply, CallSettings settings, RandomGenerator random, Effects effects,
-            boolean ofScript) {
+            @Nullable UnitMemory ofOuter) {
         super(services.keyspace(), reply, settings, random, effects);
-        this.ofScript = ofScript;
+        this.ofScript = ofOuter != null;
+        this.memory = ofOuter == null ? new UnitMemory(this, services) : ofOuter;
         this.nested = nested;
         this.permissions = permissions;
         this.services = services;
@@ -345,9 +346,17 @@ public class NodeCall extends SlotCall {
 
     @Override
     public void requireMemory(long bytes) {
-        if (bytes > MemoryBudget.SMALL_BYTES && !caller.trusted() && condition.budget().refuses(bytes)) {
-            throw Errors.BEYOND_LIMIT;
-        }
+        memory.require(bytes);
+    }
+
+    @Override
+    public boolean mayGrow(long takenBytes, long nextBytes) {
+        return memory.mayGrow(takenBytes, nextBytes);
+    }
+
+    /** What keeps the unit of this call within the memory limit. */
+    public UnitMemory memory() {
+        return memory;
     }
 
     @Override

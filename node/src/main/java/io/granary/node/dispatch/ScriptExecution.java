@@ -23,8 +23,8 @@ public interface ScriptExecution {
     /** Begins a script of a client. The time by which keys expire does not advance while the script runs. */
     void begin(Caller caller, long nowMs);
 
-    /** Runs a command and passes on its encoded reply. */
-    void run(Caller caller, Command<NodeCall> command, Request request, Consumer<ByteBuf> reply);
+    /** Runs a command and passes on its encoded reply. Returns the length of the reply. */
+    long run(Caller caller, Command<NodeCall> command, Request request, Consumer<ByteBuf> reply);
 
     /** Which node has the keys of a client's command. The lock of their slot is held. */
     Route route(Caller client, Command<NodeCall> command, Request request, ClusterView view, int slot);

@@ -11,6 +11,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.KeyWait;
+import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -109,7 +110,13 @@ public final class WokenExecution {
             return Result.DENIED;
         }
         unit.set(request, command, slot, Unit.hash(services.keyspace(), command, request));
-        boolean completed = locked.runAgain(unit, wait.again(), services.clock().unixMs());
+        boolean completed;
+        AllocationGate previous = AllocationGate.install(call.memory());
+        try {
+            completed = locked.runAgain(unit, wait.again(), services.clock().unixMs());
+        } finally {
+            AllocationGate.install(previous);
+        }
         if (command.is(CommandFlag.POP) && call.next == null) {
             hold = services.pops().hold(repliesFirst);
         }

@@ -13,9 +13,11 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.ValueCheck;
 import io.granary.slots.keyspace.DamagedKeys;
+import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.packed.ListpackDialect;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -253,6 +255,12 @@ final class KeyMigration {
                 }
                 if (ValueCheck.marksDamage(DataTypes.KINDS.of(store, record), store, record)) {
                     unsent = TransferException.of(ValueCheck.error(store, record));
+                    return 0;
+                }
+                // the payload is built in one buffer, and copied into another
+                long bytes = 2 * store.memoryUsage(record);
+                if (bytes > AllocationGate.LARGE_BYTES && JavaHeap.exceedsBudget(bytes, true)) {
+                    unsent = TransferException.of(Errors.BEYOND_LIMIT);
                     return 0;
                 }
                 payload = ValuePayload.of(receiver, store, record, services.packs().value(), arena);

@@ -3,6 +3,7 @@ package io.granary.node.process;
 import io.granary.node.config.Configuration;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Machine;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,10 @@ public final class MemoryBudget {
     private final MemoryLedger ledger;
     private final DataSizing sizing;
     private final MemoryReport report;
+    private final AtomicLong reservedBytes = new AtomicLong();
     private volatile MemoryPressure pressure = MemoryPressure.NONE;
+    /** Whether garbage may have caused a refusal since the last release. */
+    private volatile boolean reclaimDue;
     private volatile long knownFreeBytes;
     private volatile long pressureSinceNanos;
 
@@ -89,7 +93,7 @@ public final class MemoryBudget {
         return knownFreeBytes - limit.reserveBytes();
     }
 
-    // ---- checks, which may read /proc ----
+    // ---- checks, which may read /proc and trim the C library, but cause no GC pause ----
 
     /** Reads the counters, updates the pressure, and returns it. It measures only if the counters have moved far. */
     public MemoryPressure recount() {
@@ -112,12 +116,26 @@ public final class MemoryBudget {
 
     /** Whether the caller has to refuse a request that needs so many further bytes. */
     public boolean refuses(long bytes) {
-        return isLimited() && noted(!tryReclaim(bytes));
+        if (!isLimited() || hasRoom(bytes + reservedBytes.get(), false)) {
+            return false;
+        }
+        reclaimDue = true;
+        return noted(true);
+    }
+
+    /** As {@link #refuses}, for work that has to finish. It may take the reserve, except for a rest that keeps the process alive. */
+    public boolean refusesReserve(long bytes) {
+        return isLimited() && noted(!hasRoom(bytes - limit.reserveBytes() + limit.keptBytes() / 2, true));
+    }
+
+    /** Keeps other requests from taking so many bytes; a negative number releases them. The pressure does not change. */
+    public void reserve(long bytes) {
+        reservedBytes.addAndGet(bytes);
     }
 
     /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first. */
     public boolean mustGiveWay(MemoryPart part, long heldBytes) {
-        return isLimited() && heldBytes > limit.keptBytes() && !tryReclaim(0)
+        return isLimited() && heldBytes > limit.keptBytes() && !hasRoom(0, false)
                 && noted(pressure == MemoryPressure.FULL || isCause(part, Math.max(heldBytes, ledger.bytes(part))));
     }
 
@@ -126,7 +144,7 @@ public final class MemoryBudget {
         return pressure.reaches(MemoryPressure.LOW) || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
     }
 
-    // ---- calls that may pause the process ----
+    // ---- calls that may cause a GC pause, for threads without the lock of a slot ----
 
     /** Whether there is room for so many further bytes, if necessary after a garbage collection and the release of free pages. */
     public boolean tryReclaim(long bytes) {
@@ -138,12 +156,19 @@ public final class MemoryBudget {
         if (limit.poll()) {
             applyLimit();
         }
+        if (reclaimDue && ledger.release()) {
+            reclaimDue = false;
+        }
         tryReclaim(LOW_STEPS * limit.stepBytes() - limit.reserveBytes());
         if (sizing.isSqueezed()) {
             // garbage must not cost keys
             ledger.release();
         }
         sizing.sample(clock.nanos());
+    }
+
+    private boolean hasRoom(long bytes, boolean urgent) {
+        return roomBytes() >= bytes || (ledger.trim(urgent) && roomBytes() >= bytes);
     }
 
     private void applyLimit() {

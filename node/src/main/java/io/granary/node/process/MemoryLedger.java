@@ -71,7 +71,7 @@ public final class MemoryLedger {
     }
 
     /** Whether the usage includes the JVM. */
-    boolean isMeasured() {
+    public boolean isMeasured() {
         return uncounted != null;
     }
 
@@ -87,6 +87,11 @@ public final class MemoryLedger {
         if (uncounted != null) {
             uncounted.forgetIfOld();
         }
+    }
+
+    /** See {@link UncountedMemory#trim}. */
+    boolean trim(boolean urgent) {
+        return uncounted != null && uncounted.trim(urgent);
     }
 
     /** See {@link UncountedMemory#release}. */

@@ -16,4 +16,9 @@ public interface MemoryMeter {
 
     /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
     void release(long worthwhileBytes);
+
+    /** Gives only freed native buffers back. It pauses no other thread. */
+    default void trim() {
+        // not every system keeps freed buffers
+    }
 }

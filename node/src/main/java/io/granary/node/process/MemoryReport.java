@@ -8,21 +8,34 @@ import java.util.concurrent.TimeUnit;
 public final class MemoryReport {
 
     private static final long REFUSAL_LASTS_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long ABORT_LASTS_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final MemoryLimit limit;
     private final MemoryLedger ledger;
     private final Clock clock;
     private volatile long refusedNanos;
+    private volatile long abortedNanos;
 
     MemoryReport(MemoryLimit limit, MemoryLedger ledger, Clock clock) {
         this.limit = limit;
         this.ledger = ledger;
         this.clock = clock;
         refusedNanos = clock.nanos() - REFUSAL_LASTS_NANOS;
+        abortedNanos = clock.nanos() - ABORT_LASTS_NANOS;
     }
 
     void noteRefusal() {
         refusedNanos = clock.nanos();
+    }
+
+    /** Notes that a script or transaction has run out of memory after its first write. */
+    public void noteAbort() {
+        abortedNanos = clock.nanos();
+    }
+
+    /** Whether {@link #noteAbort} was called in the last hour. */
+    public boolean hasAbortedLately() {
+        return clock.nanos() - abortedNanos < ABORT_LASTS_NANOS;
     }
 
     /** Whether a request was refused, or a buffer given up, in the last minute. */

@@ -42,6 +42,11 @@ public final class ProcessMemory implements MemoryMeter {
     @Override
     public void release(long worthwhileBytes) {
         heap.collectIfDue(worthwhileBytes);
+        trim();
+    }
+
+    @Override
+    public void trim() {
         FreePages.ofLibrary().releaseNative();
     }
 }

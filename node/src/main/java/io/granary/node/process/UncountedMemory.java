@@ -32,6 +32,7 @@ final class UncountedMemory {
     private final MemoryMeter meter;
     private final Clock clock;
     private volatile @Nullable Sample sample;
+    private volatile long nextTrimNanos;
 
     /** Guards the following fields, which describe the last release. */
     private final ReentrantLock releasing = new ReentrantLock();
@@ -43,6 +44,7 @@ final class UncountedMemory {
         this.meter = meter;
         this.clock = clock;
         endNanos = clock.nanos() - SECOND_NANOS;
+        nextTrimNanos = endNanos;
     }
 
     /** The bytes beside the counted ones; negative if the counters say too much. */
@@ -69,6 +71,19 @@ final class UncountedMemory {
                 && clock.nanos() - known.nanos() >= Math.clamp(known.freeBytes() / BYTES_PER_NANO, SAMPLE_NANOS_MIN, SECOND_NANOS)) {
             forget();
         }
+    }
+
+    /** Gives freed buffers back without a GC pause, but only for a part of the time unless it is urgent. Returns whether it has. */
+    boolean trim(boolean urgent) {
+        long beginNanos = clock.nanos();
+        if (!urgent && beginNanos - nextTrimNanos < 0) {
+            return false;
+        }
+        meter.trim();
+        long nowNanos = clock.nanos();
+        nextTrimNanos = nowNanos + Math.clamp(SHORT_PAUSE_FACTOR * (nowNanos - beginNanos), SAMPLE_NANOS_MIN, SHORT_PAUSE_NANOS_MAX);
+        forget();
+        return true;
     }
 
     /** Gives unused memory back, unless this would take more than a small part of one core. Returns whether it has tried. */

@@ -34,8 +34,7 @@ final class FunctionRunner {
         }
         LuaFunction callback = Objects.requireNonNull(known.get(function.name()));
         Request request = call.request();
-        boolean mayLeave = context.calls().mayLeaveSlot(call, keys, library.reach(), function.flags());
-        engine.invoker().invoke(context, call, function.flags(), readOnly, mayLeave, callback, function.name(),
+        engine.invoker().invoke(context, call, function.flags(), readOnly, library.reach(), keys, callback, function.name(),
                 engine.invoker().table(request, firstKey, firstKey + keys),
                 engine.invoker().table(request, firstKey + keys, request.count()));
     }

@@ -14,7 +14,6 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
-import io.granary.slots.command.GrowingResult;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.netty.buffer.ByteBuf;
@@ -65,8 +64,10 @@ final class ScriptCalls {
     private final BitSet undeclared = new BitSet();
     private int database;
     private boolean wrote;
-    /** What the script has added to the data; null before its first addition. */
-    private @Nullable GrowingResult added;
+    private boolean mayAdd;
+    /** The length of the replies that the script has got. */
+    private long readBytes;
+    /** What the latest write has added to the data. */
     private long grownBytes;
     /**
      * The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two
@@ -88,7 +89,7 @@ final class ScriptCalls {
     }
 
     /** Whether the script of a call may need the lock of a second slot. */
-    boolean mayLeaveSlot(NodeCall call, int keys, ScriptReach reach, ScriptFlags itsFlags) {
+    private boolean mayLeaveSlot(NodeCall call, int keys, ScriptReach reach, ScriptFlags itsFlags) {
         return keyspace.numbers().areDistributed(call.caller().database())
                 && reach.mayLeaveSlot(call.request(), keys, itsFlags, services.table());
     }
@@ -97,16 +98,16 @@ final class ScriptCalls {
      * Begins a script for the client of a call.
      *
      * @param readOnlyCommand whether the command that runs the script allows no writes
-     * @param mayLeave see {@link #mayLeaveSlot}
+     * @param keys the number of declared keys
      * @throws CommandException if the script may not run now
      */
-    void begin(NodeCall call, ScriptFlags newFlags, boolean readOnlyCommand, boolean mayLeave, ScriptWatch itsWatch) {
+    void begin(NodeCall call, ScriptFlags newFlags, boolean readOnlyCommand, ScriptReach reach, int keys, ScriptWatch itsWatch) {
         if (!call.caller().trusted()) {
             admission.requireScript(
                     newFlags, readOnlyCommand, keyspace.numbers().areDistributed(call.caller().database()),
                     call.caller().standaloneServer());
         }
-        if (mayLeave) {
+        if (mayLeaveSlot(call, keys, reach, newFlags)) {
             locks.requirePermit(call);
         } else if (!keyspace.numbers().areDistributed(call.caller().database())) {
             locks.lockServer(keyspace.numbers().homeSlot(call.caller().database()));
@@ -125,7 +126,8 @@ final class ScriptCalls {
         slot = newFlags.anySlot() ? Router.NO_KEYS : declared;
         undeclared.clear();
         wrote = false;
-        added = null;
+        mayAdd = reach.mayAdd(services.table());
+        readBytes = 0;
         grownBytes = 0;
         view = null;
         database = caller.database();
@@ -186,11 +188,11 @@ final class ScriptCalls {
      */
     void run(Request request, Consumer<ByteBuf> reply) {
         Command<NodeCall> command = services.table().find(request);
-        boolean mayAdd = command != null && command.is(CommandFlag.DENYOOM) && services.condition().budget().isLimited();
+        boolean limited = command != null && command.is(CommandFlag.WRITE) && services.condition().budget().isLimited();
         try {
             requireAllowed(command, request);
             lockKeys(command, request);
-            if (mayAdd) {
+            if (limited) {
                 requireMemory(request);
             }
         } catch (CommandException refusal) {
@@ -198,19 +200,18 @@ final class ScriptCalls {
             throw refusal;
         }
         wrote |= command.is(CommandFlag.WRITE);
-        long before = mayAdd ? slotBytes() : 0;
-        execution.run(caller, command, request, reply);
-        if (mayAdd) {
+        long before = limited ? slotBytes() : 0;
+        readBytes += execution.run(caller, command, request, reply);
+        if (limited) {
             grownBytes = Math.max(0, slotBytes() - before);
         }
     }
 
-    /** Keeps the writes of a script within the memory limit. A write announces what the one before it has added. */
-    private void requireMemory(Request request) {
-        if (added == null) {
-            added = script.recording() ? GrowingResult.inBuffer(script) : GrowingResult.inPlace(script);
+    private void requireMemory(Request write) {
+        if (!script.memory().wrote()) {
+            script.memory().admitScript(ScriptMemory.heldBytes(readBytes), mayAdd);
         }
-        added.add(Math.max(grownBytes, script.recording() ? request.extent() : 0));
+        script.memory().admitScriptWrite(grownBytes, write.extent());
     }
 
     private long slotBytes() {

@@ -16,7 +16,7 @@ final class ScriptHost implements LuaHost {
     private long allocatedBytes;
 
     /** The size of the latest large allocation. It is complete when the interpreter calls this class again. */
-    private long promisedBytes;
+    private long reservedBytes;
 
     /** The smallest size of the heap at a check of the running script; 0 before the first one. */
     private long heapBytes;
@@ -38,7 +38,7 @@ final class ScriptHost implements LuaHost {
 
     /** Must be called after each use of the interpreter. */
     void end() {
-        releasePromise();
+        release();
         watch = () -> { };
         allocatedBytes = 0;
         heapBytes = 0;
@@ -47,30 +47,30 @@ final class ScriptHost implements LuaHost {
 
     @Override
     public void check() {
-        releasePromise();
+        release();
         watch.run();
         allocatedBytes += BYTES_PER_CHECK;
-        promise(0);
+        require(0);
     }
 
     @Override
     public void reserve(long bytes) {
-        releasePromise();
-        promise(bytes);
+        release();
+        require(bytes);
     }
 
-    private void promise(long bytes) {
+    private void require(long bytes) {
         long now = Runtime.getRuntime().totalMemory();
         heapBytes = heapBytes == 0 ? now : Math.min(heapBytes, now);
         ScriptMemory.requireBudget(bytes, now - heapBytes, ofClient);
-        memory.promise(bytes, allocatedBytes);
-        promisedBytes = bytes;
+        memory.reserve(bytes, allocatedBytes);
+        reservedBytes = bytes;
     }
 
-    private void releasePromise() {
-        if (promisedBytes > 0) {
-            memory.release(promisedBytes);
-            promisedBytes = 0;
+    private void release() {
+        if (reservedBytes > 0) {
+            memory.release(reservedBytes);
+            reservedBytes = 0;
         }
     }
 

@@ -60,15 +60,15 @@ final class ScriptInvoker {
      * Calls a Lua function and replies what it returns.
      *
      * @param readOnly whether the command allows no writes
-     * @param mayLeave whether the script may need the lock of a second slot
+     * @param keys the number of declared keys
      * @param name how errors name the script
      */
     void invoke(
-            ScriptContext context, NodeCall call, ScriptFlags flags, boolean readOnly, boolean mayLeave, LuaFunction function, String name,
-            Object... arguments) {
+            ScriptContext context, NodeCall call, ScriptFlags flags, boolean readOnly, ScriptReach reach, int keys, LuaFunction function,
+            String name, Object... arguments) {
         ScriptCalls calls = context.calls();
         ScriptWatch watch = context.watch();
-        calls.begin(call, flags, readOnly, mayLeave, watch);
+        calls.begin(call, flags, readOnly, reach, keys, watch);
         redis.begin(calls, watch);
         watch.begin(call, name, functions, log);
         host.watch(watch, true);
@@ -78,7 +78,12 @@ final class ScriptInvoker {
             new LuaToReply(call.reply(), redis.resp3()).write(result);
         } catch (LuaError error) {
             noteCounted(calls, error.value());
-            throw failure(message(error, engine), name, error.source(), error.line());
+            CommandException failure = failure(message(error, engine), name, error.source(), error.line());
+            call.memory().failedForMemory(failure.text());
+            throw failure;
+        } catch (CommandException ofReply) {
+            call.memory().failedForMemory(ofReply.text());
+            throw ofReply;
         } catch (LuaTermination end) {
             throw failure("ERR " + end.getMessage(), name, end.source(), end.line());
         } finally {

@@ -13,6 +13,7 @@ import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.dispatch.Unit;
 import io.granary.resp.Request;
 import io.granary.slots.command.Effects;
+import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ final class ScriptLane {
         unit.set(request, given);
         own.beginFor(session, main);
         Run run = new Run(session);
-        run.continuation.run();
+        resume(run);
         if (!run.continuation.isDone()) {
             answerLater(run);
             return true;
@@ -111,6 +112,15 @@ final class ScriptLane {
             case null, default -> {
                 return run.ran;
             }
+        }
+    }
+
+    private void resume(Run run) {
+        AllocationGate previous = AllocationGate.install(own.gate());
+        try {
+            run.continuation.run();
+        } finally {
+            AllocationGate.install(previous);
         }
     }
 
@@ -140,7 +150,7 @@ final class ScriptLane {
         script.running(false);
         run.session.channel().eventLoop().schedule(() -> {
             script.running(true);
-            run.continuation.run();
+            resume(run);
             if (run.continuation.isDone()) {
                 stopped = null;
                 request.trim();

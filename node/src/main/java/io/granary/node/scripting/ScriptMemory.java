@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The Java heap, as all scripts of a node share it. A measurement does not show an object that another thread is about to allocate. So a
- * thread gets a promise before a large allocation, and releases it afterwards. From any thread.
+ * thread reserves room before a large allocation, and releases it afterwards. From any thread.
  */
 final class ScriptMemory {
 
@@ -17,16 +17,16 @@ final class ScriptMemory {
     /** The young objects of a growing script take further memory all at once, when the collector moves them. */
     private static final long YOUNG_BYTES = 16 << 20;
 
-    private final AtomicLong promised = new AtomicLong();
+    private final AtomicLong reserved = new AtomicLong();
 
     /**
-     * Promises room for an allocation, or throws a {@link LuaError}.
+     * Reserves room for an allocation, or throws a {@link LuaError}.
      *
      * @param earlierBytes how much the script may have allocated so far
      */
-    void promise(long bytes, long earlierBytes) {
+    void reserve(long bytes, long earlierBytes) {
         boolean small = earlierBytes + bytes <= SMALL_SCRIPT_BYTES;
-        long all = promised.addAndGet(bytes);
+        long all = reserved.addAndGet(bytes);
         if (!(small ? JavaHeap.hasRoom(bytes) : JavaHeap.hasRoomForLargeScript(all))) {
             release(bytes);
             throw new LuaError("not enough memory for scripts in the Java heap. " + JavaHeap.ADVICE);
@@ -46,15 +46,21 @@ final class ScriptMemory {
         }
     }
 
+    /** How much a script may still hold of so many bytes that it has read. */
+    static long heldBytes(long readBytes) {
+        Runtime heap = Runtime.getRuntime();
+        return readBytes <= SMALL_SCRIPT_BYTES ? readBytes : Math.min(readBytes, heap.totalMemory() - heap.freeMemory());
+    }
+
     void release(long bytes) {
-        promised.addAndGet(-bytes);
+        reserved.addAndGet(-bytes);
     }
 
     /** Parses a text from an offset on. Throws a {@link LuaError} if it is invalid, or if there is no room for it. */
     Chunk parse(LuaString text, int from, String name, ScriptReach reach) {
         long bytes = Chunk.bytesToParse(text);
         requireBudget(bytes, 0, false);
-        promise(bytes, 0);
+        reserve(bytes, 0);
         try {
             return Chunk.parse(text.substring(from, text.length()), name, reach::read);
         } finally {

@@ -11,7 +11,7 @@ import io.granary.slots.command.CommandTable;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which slots a script or a library may use, as far as its text shows. In doubt, it may use all. For any thread. */
+/** Which slots and commands a script or library may use, as far as its text shows. In doubt, it may use all. For any thread. */
 final class ScriptReach {
 
     /** Each extent includes those before it. */
@@ -21,6 +21,7 @@ final class ScriptReach {
     private @Nullable Set<Site> sites;
     /** Computed at the first run, because a library may be loaded before the node has its commands. Each thread gets the same result. */
     private @Nullable Extent extent;
+    private @Nullable Boolean adds;
 
     /** Reads the code, before any thread runs it. */
     void read(FunctionBody code) {
@@ -40,6 +41,20 @@ final class ScriptReach {
             case ANY_KEY -> flags.anySlot();
             case WHOLE_KEYSPACE -> true;
         };
+    }
+
+    /** Whether the code may call a command that adds data. */
+    boolean mayAdd(CommandTable<?> table) {
+        Boolean known = adds;
+        if (known == null) {
+            known = sites == null || sites.stream().anyMatch(site -> adds(table.find(site.command())));
+            adds = known;
+        }
+        return known;
+    }
+
+    private static boolean adds(@Nullable Command<?> command) {
+        return command != null && (command.is(CommandFlag.DENYOOM) || command.subcommands().stream().anyMatch(ScriptReach::adds));
     }
 
     private static boolean haveTags(Request request, int keys) {

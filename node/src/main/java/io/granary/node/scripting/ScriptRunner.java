@@ -35,8 +35,8 @@ final class ScriptRunner {
         Request request = call.request();
         setArguments(invoker.table(request, firstKey, firstKey + keys), invoker.table(request, firstKey + keys, request.count()));
         try {
-            boolean mayLeave = context.calls().mayLeaveSlot(call, keys, script.reach(), script.flags());
-            invoker.invoke(context, call, script.flags(), readOnly, mayLeave, script.chunk().toFunction(globals), script.name());
+            invoker.invoke(context, call, script.flags(), readOnly, script.reach(), keys, script.chunk().toFunction(globals),
+                    script.name());
         } finally {
             // Long arguments must not stay in the heap until the next script.
             setArguments(null, null);

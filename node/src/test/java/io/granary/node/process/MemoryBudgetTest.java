@@ -52,6 +52,11 @@ class MemoryBudgetTest {
         @Override
         public void release(long worthwhileBytes) {
             releases++;
+            trim();
+        }
+
+        @Override
+        public void trim() {
             freedMb = 0;
         }
 
@@ -198,6 +203,21 @@ class MemoryBudgetTest {
         assertThat(budget.report().hasRefusedLately()).isTrue();
         pass(1);
         assertThat(budget.report().hasRefusedLately()).isFalse();
+    }
+
+    @Test
+    void aRefusalLeavesTheGarbageCollectionToTheNextTick() {
+        assertThat(budget.refuses(53 * MB)).isTrue();
+        assertThat(container.releases).isZero();
+        pass(3);
+        assertThat(container.releases).isOne();
+    }
+
+    @Test
+    void onlyWorkThatHasToFinishGetsReservedBytesAndTheReserve() {
+        budget.reserve(40 * MB);
+        assertThat(Stream.of(12, 13).map(mb -> budget.refuses(mb * MB))).containsExactly(false, true);
+        assertThat(Stream.of(80, 81).map(mb -> budget.refusesReserve(mb * MB))).containsExactly(false, true);
     }
 
     @Test

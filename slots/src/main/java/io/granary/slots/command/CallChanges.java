@@ -169,6 +169,11 @@ public abstract class CallChanges extends CallArguments {
         // Subclasses override this if they know the limit of the process.
     }
 
+    /** Whether a command that may return a part of its result has memory for its next element, after it has taken so many bytes. */
+    public boolean mayGrow(long takenBytes, long nextBytes) {
+        return true;
+    }
+
     /**
      * Begins a change of a database that replicas may lack. Call this method before anything has changed. It is not necessary for the
      * database of the caller.

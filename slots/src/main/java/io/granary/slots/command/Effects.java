@@ -13,6 +13,7 @@ import io.granary.resp.Segments;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.memory.MappedMemory;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
@@ -115,6 +116,11 @@ public final class Effects implements AutoCloseable {
     /** Whether no changes were recorded. */
     public boolean isEmpty() {
         return count == 0;
+    }
+
+    /** The length of the recorded requests, without the arguments that were not copied. */
+    public long bytes() {
+        return end;
     }
 
     /** The slot that was set last, or {@link #NO_SLOT}. Has no meaning without cluster mode. */
@@ -336,15 +342,25 @@ public final class Effects implements AutoCloseable {
 
     private void reserve(long bytes) {
         if (text.byteSize() - end < bytes) {
-            Arena larger = Arena.ofShared();
-            MemorySegment grown = larger.allocate(Math.max(LEAST_BYTES, 2 * (end + bytes)));
-            Segments.copy(text, 0, grown, 0, end);
-            if (arena != null) {
-                arena.close();
-            }
-            arena = larger;
-            text = grown;
+            grow(Math.max(LEAST_BYTES, 2 * (end + bytes)));
         }
+    }
+
+    /** A long text is mapped and moves in steps, so that it never takes much more memory than its length. */
+    private void grow(long capacity) {
+        Arena larger = Arena.ofShared();
+        MemorySegment grown = capacity > MappedMemory.STEP_BYTES ? MappedMemory.allocate(capacity, larger) : larger.allocate(capacity);
+        for (long at = 0; at < end; at += MappedMemory.STEP_BYTES) {
+            Segments.copy(text, at, grown, at, Math.min(MappedMemory.STEP_BYTES, end - at));
+            if (at + MappedMemory.STEP_BYTES < end) {
+                MappedMemory.release(text, at, at + MappedMemory.STEP_BYTES);
+            }
+        }
+        if (arena != null) {
+            arena.close();
+        }
+        arena = larger;
+        text = grown;
     }
 
     /** Removes all requests, so that another unit can begin. */

@@ -5,6 +5,7 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.GatedArena;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.FieldTree;
@@ -199,7 +200,7 @@ public abstract class FieldCollection implements ExpiringValue {
             return;
         }
         long count = Listpack.count(memory, start()) / strings;
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             MemorySegment packed = arena.allocate(store.valueLength(record) + count * Listpack.elementBytes(0));
             long at = Listpack.first(0);
             for (long element = Listpack.first(start()); !Listpack.isEnd(memory, element); ) {

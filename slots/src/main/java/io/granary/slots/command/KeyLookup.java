@@ -18,6 +18,7 @@ public abstract class KeyLookup extends CallChanges {
 
     private CallSettings settings;
     private boolean noTouch;
+    private boolean counted = true;
     /**
      * Whether accesses change a clock at most once a second. This is the usual and cheap case. Callers that use settings or
      * {@link #noTouch} turn it on.
@@ -48,6 +49,11 @@ public abstract class KeyLookup extends CallChanges {
     public final void noTouch(boolean on) {
         noTouch = on;
         plainClock = !noTouch && countsNoAccesses();
+    }
+
+    /** Keeps all further look-ups out of the statistics and the events. */
+    public final void countNoLookups() {
+        counted = false;
     }
 
     private boolean countsNoAccesses() {
@@ -81,6 +87,9 @@ public abstract class KeyLookup extends CallChanges {
     public final long lookupRead(MemorySegment key, long offset, int length) {
         SlotStore keys = store();
         long record = unlessExpired(keys, keys.find(key, offset, length, hash(key, offset, length)));
+        if (!counted) {
+            return record;
+        }
         if (record == SlotStore.NONE) {
             keys.miss(key, offset, length);
             return SlotStore.NONE;
@@ -105,6 +114,9 @@ public abstract class KeyLookup extends CallChanges {
     public final long inspect(int keyArg) {
         SlotStore keys = store();
         long record = live(keys, keyArg);
+        if (!counted) {
+            return record;
+        }
         if (record == SlotStore.NONE) {
             keys.miss(request().bytes(), request().offset(keyArg), request().length(keyArg));
         } else {

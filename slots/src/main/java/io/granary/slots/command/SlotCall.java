@@ -343,6 +343,15 @@ public class SlotCall extends KeyLookup {
         return buffer;
     }
 
+    /** Frees the memory of long {@link #buffer buffers}. */
+    public final void clearBuffers() {
+        for (NativeBytes buffer : buffers) {
+            if (buffer != null) {
+                buffer.clear();
+            }
+        }
+    }
+
     // ---- waiting ----
 
     /**

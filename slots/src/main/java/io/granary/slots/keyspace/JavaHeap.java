@@ -1,5 +1,6 @@
 package io.granary.slots.keyspace;
 
+import io.granary.slots.memory.AllocationGate;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
@@ -52,7 +53,11 @@ public final class JavaHeap {
 
     /** Whether the budget of this thread, if it has one, {@linkplain Budget#refuses refuses} so many bytes. */
     public static boolean exceedsBudget(long bytes, boolean ofClient) {
-        return BUDGET.isBound() && BUDGET.get().refuses(bytes, ofClient);
+        if (!BUDGET.isBound()) {
+            return false;
+        }
+        AllocationGate gate = AllocationGate.active();
+        return gate == null ? BUDGET.get().refuses(bytes, ofClient) : gate.refuses(AllocationGate.Use.JAVA_HEAP, bytes);
     }
 
     /** Whether there is room for so many further bytes. */

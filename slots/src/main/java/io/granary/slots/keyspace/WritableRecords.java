@@ -1,6 +1,7 @@
 package io.granary.slots.keyspace;
 
 import io.granary.resp.Segments;
+import io.granary.slots.memory.MappedMemory;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.RemovedTrees;
@@ -17,6 +18,9 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     public static final int REFERENCE_BYTES = Reference.BYTES;
 
     private static final long SLACK_LIMIT = 1 << 20;
+
+    /** The longest value that moves in one step. */
+    private static final long MOVED_BYTES_MAX = MappedMemory.STEP_BYTES;
 
     final SnapshotMarks marks;
 
@@ -365,7 +369,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         long bytes = head + room + newValueLength;
         boolean expired = RecordLayout.expiry(memory, record, header) != RecordLayout.NO_EXPIRY;
         long capacity = heap.capacity(record);
-        long target = bytes > capacity ? heap.allocate(growing ? bytes + slack(bytes, capacity) : bytes)
+        long target = bytes > capacity ? largerCell(growing ? bytes + slack(bytes, capacity) : bytes, kept)
                 : growing || heap.rounded(bytes) * 4 >= capacity * 3 ? record : smallerCell(record, bytes);
         if (target == record) {
             noteExpiry(record, hash, expired, expires);
@@ -378,7 +382,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
             }
         } else {
             Segments.copy(memory, key, memory, target + head, keyLength);
-            Segments.copy(memory, value, memory, target + head + room, kept);
+            moveValue(value, target + head + room, kept);
             noteExpiry(record, hash, expired, expires);
             table.repoint(table.place(record, hash), target);
             addBytes(heap.capacity(target) - capacity, RecordLayout.group(header));
@@ -389,6 +393,25 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
                 memory, target, marks.current(), RecordLayout.group(header), kind, RecordLayout.clock(header), keyLength, newValueLength,
                 expires, expiryMs);
         return target;
+    }
+
+    /** A long value gets untouched pages, which take memory only as {@link #moveValue} gives the old ones back. */
+    private long largerCell(long bytes, long keptBytes) {
+        return keptBytes > MOVED_BYTES_MAX ? heap.allocateZeroed(bytes) : heap.allocate(bytes);
+    }
+
+    /** Moves a value out of a cell that is freed next, so that a long one is never in memory twice. */
+    private void moveValue(long from, long to, long length) {
+        long moved = 0;
+        while (length - moved > MOVED_BYTES_MAX) {
+            long step = MappedMemory.STEP_BYTES - (from + moved) % MappedMemory.STEP_BYTES;
+            Segments.copy(memory, from + moved, memory, to + moved, step);
+            if (step == MappedMemory.STEP_BYTES) {
+                heap.memory().decommit(from + moved, step);
+            }
+            moved += step;
+        }
+        Segments.copy(memory, from + moved, memory, to + moved, length - moved);
     }
 
     /**

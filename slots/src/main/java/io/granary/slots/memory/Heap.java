@@ -121,6 +121,10 @@ public final class Heap {
         if (count > Integer.MAX_VALUE) {
             throw new MemoryExhaustedException(bytes);
         }
+        if (!zeroed) {
+            // zeros take no memory until they are overwritten
+            AllocationGate.require(AllocationGate.Use.DATA, bytes);
+        }
         int page = pages.allocate((int) count, PageTable.RUN, zeroed);
         lock.lock();
         table.used(page, 1);

@@ -1,8 +1,8 @@
 package io.granary.slots.memory;
 
 /**
- * Thrown when the reserved region is full. The node then stores far more data than the machine has memory. Work that is repeated later
- * also throws it while other requests fill the Java heap.
+ * Thrown when the reserved region is full, or when the {@link AllocationGate} refuses an allocation. Work that is repeated later also
+ * throws it while other requests fill the Java heap.
  */
 public final class MemoryExhaustedException extends RuntimeException {
 

@@ -1,6 +1,7 @@
 package io.granary.slots.packed;
 
 import io.granary.resp.Segments;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.MappedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -8,6 +9,8 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** A string in native memory that grows when data is appended. It can be cleared and filled again. Only one thread may use it. */
 public final class NativeBytes implements AutoCloseable {
@@ -33,6 +36,8 @@ public final class NativeBytes implements AutoCloseable {
     /** Empty until it is needed, because many strings are never used. */
     private MemorySegment segment = MemorySegment.NULL;
     private long length;
+    /** The long allocations of a lasting string. Their pages go back when it is cleared, and do not wait for the garbage collector. */
+    private List<MemorySegment> uncollected = List.of();
 
     /** Creates a string for the current thread. It must be closed. */
     public NativeBytes() {
@@ -89,13 +94,20 @@ public final class NativeBytes implements AutoCloseable {
         length = 0;
         if (segment.byteSize() > KEPT_BYTES_MAX) {
             move(INITIAL_BYTES);
+            uncollected.forEach(old -> MappedMemory.release(old, 0, old.byteSize()));
+            uncollected = List.of();
         }
     }
 
     /** Sets the length of the string. The contents of new bytes are undefined. */
     public MemorySegment resize(long newLength) {
         if (newLength > segment().byteSize()) {
-            move(Math.max(newLength, segment.byteSize() * 2));
+            long capacity = Math.max(newLength, segment.byteSize() * 2);
+            long keptBytes = isMapped(segment.byteSize()) ? length : 0;
+            AllocationGate.require(AllocationGate.Use.BUFFER, isMapped(capacity) ? newLength - keptBytes : capacity);
+            move(capacity);
+        } else if (newLength / MappedMemory.STEP_BYTES > length / MappedMemory.STEP_BYTES && isMapped(segment.byteSize())) {
+            AllocationGate.require(AllocationGate.Use.BUFFER, newLength - length + MappedMemory.STEP_BYTES);
         }
         length = newLength;
         return segment;
@@ -163,7 +175,11 @@ public final class NativeBytes implements AutoCloseable {
 
     private void move(long bytes) {
         Arena larger = newArena();
-        MemorySegment moved = isMapped(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
+        boolean lasts = kind == Kind.COLLECTED && bytes >= MappedMemory.STEP_BYTES;
+        MemorySegment moved = isMapped(bytes) || lasts ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
+        if (lasts) {
+            uncollected = Stream.concat(uncollected.stream(), Stream.of(moved)).toList();
+        }
         if (isMapped(bytes)) {
             pass((from, at, count) -> Segments.copy(from, at, moved, at, count));
         } else {

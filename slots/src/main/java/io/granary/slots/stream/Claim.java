@@ -66,6 +66,16 @@ final class Claim {
         return claimed > 0 || !deleted.isEmpty();
     }
 
+    /** The length of the stream's entry for the present pending one; 0 if it is deleted. */
+    static long entryBytes(EntryCursor entries, PendingEntries pending) {
+        return entries.find(pending.ms(), pending.sequence()) ? entries.bytes() : 0;
+    }
+
+    /** Whether there is memory to claim the present pending entry, too. The reply has begun at the mark. */
+    boolean hasMemory(long mark) {
+        return ReplyLimit.hasMemory(call, mark, claimed + deleted.size(), options.justId() ? 0 : entryBytes(entries, pending));
+    }
+
     /** Claims the present pending entry if its last delivery was at least {@code minIdleMs} ago. */
     void pending(long minIdleMs) {
         if (!repeatsRelease() && !entries.find(pending.ms(), pending.sequence())) {

@@ -95,6 +95,16 @@ public final class ClaimCommands {
         claim.end();
     }
 
+    /** As {@link GroupReadCommand#requireFirstEntry}, for XAUTOCLAIM. */
+    public static void requireFirstEntry(SlotCall call) {
+        StreamId start = StreamInterval.start(call.request(), IDS);
+        StreamValue stream = GroupArguments.stream(call, KEY, GROUP, "");
+        ConsumerGroup group = GroupArguments.group(call, stream, KEY, GROUP, "");
+        if (group.pending().seek(group.number(), start.ms(), start.sequence())) {
+            call.requireMemory(Claim.entryBytes(stream.entries(), group.pending()));
+        }
+    }
+
     private static void autoclaim(SlotCall call) {
         long minIdleMs = minIdleMs(call, "XAUTOCLAIM");
         StreamId start = StreamInterval.start(call.request(), IDS);
@@ -123,6 +133,9 @@ public final class ClaimCommands {
                 more && attempts > 0 && claim.claimed() + claim.deleted().size() < count; attempts--) {
             claim.pending(minIdleMs);
             more = pending.next();
+            if (more && !claim.hasMemory(mark)) {
+                break;
+            }
         }
         StreamId next = more ? pending.id() : StreamId.MIN;
         call.reply().arrayBefore(mark, claim.claimed());

@@ -68,6 +68,9 @@ final class Delivery {
 
     /** Replies an entry. Returns false if it does not fit into the reply. Then it is not delivered. */
     private boolean reply(EntryCursor entry, long idleMs, long deliveries) {
+        if (!limit.mayDeliver(entry)) {
+            return false;
+        }
         long before = call.reply().buffer().mark();
         call.reply().array(claims ? 4 : 2);
         StreamReply.id(call, entry.ms(), entry.sequence());

@@ -205,6 +205,11 @@ public final class EntryCursor {
 
     // -- the entry
 
+    /** The stored length of the entry, for a cursor that moves forwards. */
+    long bytes() {
+        return next - entry;
+    }
+
     /** The offset of the entry from the first element of the node. */
     long place() {
         return entry - tree.first();

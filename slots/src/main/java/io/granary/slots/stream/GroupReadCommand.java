@@ -63,6 +63,26 @@ public final class GroupReadCommand {
         new GroupReadCommand(call).reply();
     }
 
+    /** Asks for the memory of the entries with which the reply may begin, and changes nothing. All further entries can be left out. */
+    public static void requireFirstEntry(SlotCall call) {
+        GroupReadCommand read = new GroupReadCommand(call);
+        for (int key = read.options.firstKey(); key < read.options.firstKey() + read.options.keys(); key++) {
+            StreamValue stream = read.stream(key);
+            ConsumerGroup group = read.group(stream, key);
+            StreamId before = read.idBefore(key);
+            if (before.equals(StreamId.MAX)) {
+                EntryCursor entries = stream.entries(group.lastId().next(), StreamId.MAX, false);
+                call.requireMemory(entries.next() ? entries.bytes() : 0);
+            } else {
+                Consumer consumer = GroupArguments.consumer(call, group, read.options.consumerArg());
+                StreamId from = before.next();
+                if (consumer != null && group.pending().seek(group.number(), consumer.number(), from.ms(), from.sequence())) {
+                    call.requireMemory(Claim.entryBytes(stream.entries(), group.pending()));
+                }
+            }
+        }
+    }
+
     private void reply() {
         int firstKey = options.firstKey();
         int behindKeys = firstKey + options.keys();
@@ -184,6 +204,9 @@ public final class GroupReadCommand {
         while (more && !limit.isReached()) {
             long before = reply.buffer().mark();
             boolean present = entries.find(pending.ms(), pending.sequence());
+            if (present && !limit.mayDeliver(entries)) {
+                break;
+            }
             if (present) {
                 StreamReply.entry(call, entries);
             } else {

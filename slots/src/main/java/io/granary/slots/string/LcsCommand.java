@@ -11,6 +11,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.GatedArena;
 import java.lang.foreign.Arena;
 import java.util.List;
 
@@ -81,7 +82,7 @@ public final class LcsCommand {
         if ((a.length() + 1) * (b.length() + 1) > call.settings().stringBytesMax() / CELL_BYTES) {
             throw TOO_LARGE;
         }
-        try (Arena arena = Arena.ofConfined()) {
+        try (Arena arena = new GatedArena()) {
             CommonSubsequence common = new CommonSubsequence(a, b, arena);
             if (options.ranges()) {
                 replyRanges(call.reply(), common, options);

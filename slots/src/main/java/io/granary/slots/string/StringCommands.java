@@ -194,6 +194,8 @@ public final class StringCommands {
         StringOptions options = StringOptions.ofSet(call);
         long expiryMs = options.hasExpiry() ? options.expiryMs(call, "set") : NO_EXPIRY;
         if (options.get()) {
+            long old = call.find(call.store(), 1);
+            call.requireMemory(old == SlotStore.NONE ? 0 : call.store().valueLength(old));
             readString(call);
         }
         long previous = call.lookupWrite(1);

@@ -1,0 +1,86 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
+import io.granary.resp.ReplyBuffer;
+import io.granary.resp.ReplyWriter;
+import io.granary.resp.Request;
+import io.granary.slots.command.Body;
+import io.granary.slots.command.Errors;
+import io.granary.slots.memory.AllocationGate;
+
+/**
+ * Measures the memory that a read takes, by running it without keeping its reply. The read leaves no trace: it expires no key, and changes
+ * neither access clocks nor statistics. The locks of its keys are held.
+ */
+final class DryRun extends AllocationGate {
+
+    private final NodeCall outer;
+    private final MemoryBudget budget;
+    private final ReplyBuffer replies = ReplyBuffer.counting();
+    private final NodeCall call;
+    private long bufferBytes;
+    private boolean tooLarge;
+
+    DryRun(NodeCall outer, DispatchServices services) {
+        this.outer = outer;
+        budget = services.condition().budget();
+        call = new NodeCall(services, services.newPermissions(), new ReplyWriter(replies), outer.random()) {
+            @Override
+            protected boolean removesExpired() {
+                return false;
+            }
+
+            @Override
+            protected boolean replacesExpired() {
+                return false;
+            }
+
+            @Override
+            public void requireMemory(long bytes) {
+                AllocationGate.require(Use.BUFFER, bytes);
+            }
+        };
+        call.countNoLookups();
+        replies.watch(bytes -> {
+            if (bytes > budget.limit().bytes() - budget.ledger().bytes(MemoryPart.DATA)) {
+                tooLarge = true;
+                throw Errors.BEYOND_LIMIT;
+            }
+        });
+    }
+
+    /** The length of the reply and of the largest buffer; the memory limit if the read cannot be completed within it. */
+    long bytes(Body<? super NodeCall> read, Request request, int database, int slot) {
+        call.begin(outer.caller(), outer.settings());
+        call.noTouch(true);
+        call.reply().resp3(outer.reply().resp3());
+        call.begin(request, database, slot, outer.nowMs());
+        bufferBytes = 0;
+        tooLarge = false;
+        AllocationGate previous = install(this);
+        try {
+            read.run(call);
+            return replies.size() + bufferBytes;
+        } catch (RuntimeException _) {
+            // the real command meets any other error again, and answers it
+            return tooLarge ? budget.limit().bytes() : 0;
+        } finally {
+            install(previous);
+            replies.rewind(0);
+            call.clearBuffers();
+        }
+    }
+
+    @Override
+    protected boolean isActive() {
+        return true;
+    }
+
+    @Override
+    public boolean refuses(Use use, long bytes) {
+        bufferBytes = Math.max(bufferBytes, bytes);
+        tooLarge |= budget.refuses(bytes);
+        return tooLarge;
+    }
+}

@@ -1,0 +1,41 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.condition.MemoryGuard;
+import io.granary.node.process.MemoryBudget;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the data that workers add to a full node. As in Redis, {@code maxmemory} stops neither XREADGROUP nor a script that begins with a
+ * removal, so that a full queue can drain. Close to the reserve, these requests run only while the data have not grown by more than a small
+ * allowance. So workers that remove as much as they add go on under any pressure. From any thread.
+ */
+final class Overdraft {
+
+    private static final long NONE = Long.MAX_VALUE;
+
+    private final MemoryBudget budget;
+    private final Keyspace keyspace;
+    private final MemoryGuard guard;
+    private final AtomicLong dataBytesMax = new AtomicLong(NONE);
+
+    Overdraft(MemoryBudget budget, Keyspace keyspace, MemoryGuard guard) {
+        this.budget = budget;
+        this.keyspace = keyspace;
+        this.guard = guard;
+    }
+
+    /** Whether such a request has to be refused. */
+    boolean isExhausted() {
+        long marginBytes = budget.limit().keptBytes();
+        if (budget.knownRoomBytes() >= marginBytes || guard.freeBytes(0) >= 0) {
+            if (dataBytesMax.get() != NONE) {
+                dataBytesMax.set(NONE);
+            }
+            return false;
+        }
+        long dataBytes = keyspace.usedMemory();
+        dataBytesMax.compareAndSet(NONE, dataBytes + marginBytes / 2);
+        return dataBytes > dataBytesMax.get() && budget.refuses(marginBytes);
+    }
+}

@@ -1,0 +1,338 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.client.ClientSession;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.system.Machine;
+import io.granary.node.transaction.CommandQueue;
+import io.granary.resp.ReplyBuffer;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.AllocationGate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the running {@link Unit} of a client within the memory limit: it is refused before its first write, or runs to its end.
+ *
+ * <ol>
+ * <li>Until the first write, the allocators refuse what would need the reserve. Nothing has changed, so the whole unit can fail.
+ * <li>At the first write, the unit reserves what its {@link Forecast} predicts, or is refused.
+ * <li>From then on it may also take the reserve. Only if that is used up does it end with an error, which PROBLEMS reports.
+ * </ol>
+ *
+ * <p>The body of a write cannot be interrupted at any byte of a reply or buffer. So these are forecast for a single command, too.
+ * A call shares one instance with the call of its scripts.
+ */
+public final class UnitMemory extends AllocationGate {
+
+    private static final String NO_REPLY = "ERR the reply needs more memory than this server has left";
+
+    /** Data that grow in small steps ask once for so many bytes. */
+    private static final long STEP_BYTES = 256 << 10;
+    /** A reply asks for so many bytes ahead. */
+    private static final long REPLY_STEP_BYTES = 2 * ReplyBuffer.WATCHED_BYTES;
+    /** The free memory of the machine is read once for so many bytes of a reply. */
+    private static final long MACHINE_STEP_BYTES = 8L << 20;
+    /** A script has a reply in a buffer, as Lua values, and perhaps in its own reply. */
+    private static final int COPIES_IN_SCRIPT = 3;
+
+    private final NodeCall call;
+    private final DispatchServices services;
+    private final MemoryBudget budget;
+    private final Demands demands;
+    private @Nullable Forecast forecast;
+    /** The call of a script's command, while that runs. */
+    private @Nullable NodeCall ofScript;
+    /** The number of nested commands that are running. */
+    private int depth;
+    /** Whether the innermost of them may end at any allocation, because it does not write. */
+    private boolean interruptible;
+    /** What scripts have added since the last recount of the budget. */
+    private long uncountedBytes;
+
+    /** Whether the unit may have changed the following fields. */
+    private boolean dirty;
+    private boolean wrote;
+    private boolean refused;
+    /** Whether the latest command has allocated a long buffer. */
+    private boolean buffered;
+    private long reservedBytes;
+    private long addedBytes;
+    private long grantedBytes = LARGE_BYTES;
+    private long grantedPartBytes = LARGE_BYTES;
+
+    UnitMemory(NodeCall call, DispatchServices services) {
+        this.call = call;
+        this.services = services;
+        budget = services.condition().budget();
+        demands = services.demands();
+    }
+
+    // ---- commands ----
+
+    void enter() {
+        depth++;
+    }
+
+    /** Throws the error for a write that would need too much memory. */
+    void beginBody(Command<NodeCall> command, boolean writes, int slot) {
+        if (writes && demands.isForecastAlone(command) && applies()) {
+            admitWrite(command, slot);
+        }
+        interruptible = !writes;
+    }
+
+    /** What follows the body of a command, such as its error reply, must not fail. */
+    void endBody() {
+        interruptible = false;
+    }
+
+    void leave() {
+        depth--;
+        if (dirty) {
+            if (buffered) {
+                running().clearBuffers();
+            }
+            buffered = false;
+            if (depth == 0) {
+                endUnit();
+            }
+        }
+    }
+
+    private void endUnit() {
+        if (reservedBytes > 0) {
+            budget.reserve(-reservedBytes);
+        }
+        dirty = false;
+        wrote = false;
+        refused = false;
+        ofScript = null;
+        reservedBytes = 0;
+        addedBytes = 0;
+        grantedBytes = LARGE_BYTES;
+        grantedPartBytes = LARGE_BYTES;
+    }
+
+    private void admitWrite(Command<NodeCall> command, int slot) {
+        NodeCall running = running();
+        if (!wrote && Demands.overdraws(command, running.request())) {
+            requireOverdraft();
+        }
+        long bytes = forecast().ofCommand(command, running.request(), running.database(), slot);
+        reserve(ofScript == null ? bytes : bytes * COPIES_IN_SCRIPT);
+    }
+
+    /** Begins a command inside EXEC or a script. */
+    void beginInner(NodeCall inner) {
+        dirty = true;
+        refused = false;
+        interruptible = false;
+        grantedPartBytes = LARGE_BYTES;
+        ofScript = inner.isOfScript() ? inner : null;
+    }
+
+    void endInner(Command<?> command, boolean completed) {
+        // a script tells of its effects by its own commands
+        boolean hasEffect = ofScript != null ? (command.flagBits() & Admission.WRITES) != 0
+                : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT);
+        wrote |= hasEffect && (completed || running().changes() > 0);
+        // the script goes on, and may be ended while it writes its own reply
+        interruptible = ofScript != null;
+        ofScript = null;
+    }
+
+    /** Whether the unit has had an effect, so that it can no longer be refused as a whole. */
+    public boolean wrote() {
+        return wrote;
+    }
+
+    /** Whether the latest command has been refused memory. */
+    boolean wasRefused() {
+        return refused;
+    }
+
+    /** Returns whether an error of the latest command or script is for lack of memory. After a write, the operator learns of it. */
+    public boolean failedForMemory(String error) {
+        boolean forMemory = refused || error.contains(JavaHeap.ADVICE);
+        if (forMemory && wrote) {
+            budget.report().noteAbort();
+        }
+        return forMemory;
+    }
+
+    // ---- transactions and scripts ----
+
+    /** Refuses a transaction unless there is memory for its commands from an index on. The earlier ones have only read. */
+    void admitTransaction(CommandQueue queue, int first) {
+        if (applies()) {
+            reserve(forecast().ofTransaction(queue, first, this::requireOverdraft));
+        }
+    }
+
+    /**
+     * Decides on the first write of a script. The script is expected to write all data that it holds, as one that moves jobs does.
+     *
+     * @param heldBytes the length of the replies that it may still hold
+     * @param mayAdd whether it may call a command that adds data
+     */
+    public void admitScript(long heldBytes, boolean mayAdd) {
+        if (applies()) {
+            if (mayAdd) {
+                requireOverdraft();
+            }
+            reserve(heldBytes > LARGE_BYTES ? heldBytes * copiesOfWrite() : 0);
+        }
+    }
+
+    /**
+     * Decides on any write of a script.
+     *
+     * @param grownBytes what the previous write has added to the data
+     */
+    public void admitScriptWrite(long grownBytes, long requestBytes) {
+        addedBytes += grownBytes;
+        dirty = true;
+        uncountedBytes += grownBytes + requestBytes;
+        if (uncountedBytes > MemoryBudget.SMALL_BYTES) {
+            // a pipeline of small scripts must not outrun the overdraft
+            uncountedBytes = 0;
+            budget.recount();
+        }
+        long bytes = addedBytes + call.effects().bytes() + requestBytes;
+        if (bytes > grantedBytes) {
+            require(requestBytes * copiesOfWrite() + 2 * STEP_BYTES);
+            grantedBytes = bytes + STEP_BYTES;
+        }
+    }
+
+    /** Written bytes are in the data, and perhaps in the effects and the replication log. */
+    private int copiesOfWrite() {
+        return call.recording() ? 3 : 1;
+    }
+
+    private void requireOverdraft() {
+        if (services.overdraft().isExhausted()) {
+            noteRefusal();
+            throw Errors.BEYOND_LIMIT;
+        }
+    }
+
+    private void reserve(long bytes) {
+        if (bytes <= LARGE_BYTES) {
+            return;
+        }
+        // first, so that two event loops do not count on the same room
+        budget.reserve(bytes);
+        reservedBytes += bytes;
+        dirty = true;
+        // with a margin, because a client whose reply reaches the reserve is closed
+        if (lacks(bytes + LARGE_BYTES)) {
+            budget.reserve(-bytes);
+            reservedBytes -= bytes;
+            throw Errors.BEYOND_LIMIT;
+        }
+    }
+
+    // ---- allocators ----
+
+    @Override
+    protected boolean isActive() {
+        return depth > 0 && !call.caller().trusted();
+    }
+
+    @Override
+    public boolean refuses(Use use, long bytes) {
+        dirty = true;
+        buffered |= use == Use.BUFFER;
+        return applies() && switch (use) {
+            // the room for the request's own bytes was checked when they arrived
+            case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
+            case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
+            case JAVA_HEAP -> lacks(bytes);
+        };
+    }
+
+    /** See {@link SlotCall#requireMemory}. */
+    void require(long bytes) {
+        if (bytes > MemoryBudget.SMALL_BYTES && applies() && lacks(bytes)) {
+            throw Errors.BEYOND_LIMIT;
+        }
+    }
+
+    /** See {@link SlotCall#mayGrow}. Such a command takes neither the reserve, nor what later commands have reserved. */
+    boolean mayGrow(long takenBytes, long nextBytes) {
+        long bytes = takenBytes + nextBytes;
+        if (bytes <= grantedPartBytes || !applies()) {
+            return true;
+        }
+        dirty = true;
+        grantedPartBytes = bytes + STEP_BYTES;
+        return !budget.refuses(REPLY_STEP_BYTES + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT));
+    }
+
+    /**
+     * Ends a command that does not write if its reply exceeds the free memory or the output buffer limit of its client. Redis closes the
+     * client only when the reply is complete, and dies of {@code SRANDMEMBER key -1000000000}.
+     *
+     * @param bytes the length of the replies that are not sent yet
+     */
+    void replyGrew(long bytes) {
+        if (!interruptible) {
+            return;
+        }
+        if (bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES) && applies() && lacks(REPLY_STEP_BYTES)) {
+            throw new CommandException(NO_REPLY + " (memory-limit)");
+        }
+        if (bytes % MACHINE_STEP_BYTES < ReplyBuffer.WATCHED_BYTES && bytes > Machine.availableBytes()) {
+            noteRefusal();
+            throw new CommandException(NO_REPLY);
+        }
+        // the client does not get the replies that its script reads
+        if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes)) {
+            if (!wrote) {
+                noteRefusal();
+            }
+            throw new CommandException("ERR the client is closed");
+        }
+    }
+
+    private boolean lacks(long bytes) {
+        long all = bytes + unseenBytes();
+        boolean lacks = wrote ? budget.refusesReserve(all) : budget.refuses(all - reservedBytes);
+        if (lacks) {
+            noteRefusal();
+        }
+        return lacks;
+    }
+
+    /** What the budget does not see: the later copy of the effects in the log, and the unit's buffers unless the process is measured. */
+    private long unseenBytes() {
+        long effects = call.effects().bytes();
+        return budget.ledger().isMeasured() ? effects
+                : 2 * effects + call.reply().buffer().size() + (ofScript == null ? 0 : ofScript.reply().buffer().size());
+    }
+
+    private void noteRefusal() {
+        dirty = true;
+        refused = true;
+    }
+
+    /** No limit refuses a change from a file or a primary, because the copies would then differ. */
+    private boolean applies() {
+        return budget.isLimited() && !call.caller().trusted();
+    }
+
+    private NodeCall running() {
+        return ofScript == null ? call : ofScript;
+    }
+
+    private Forecast forecast() {
+        if (forecast == null) {
+            forecast = new Forecast(call, services);
+        }
+        return forecast;
+    }
+}

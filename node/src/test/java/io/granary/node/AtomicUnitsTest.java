@@ -1,0 +1,184 @@
+package io.granary.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Scripts, transactions and workers on a node whose {@code memory-limit} leaves little room. Each test ends with a restart. */
+@Tag("system")
+class AtomicUnitsTest {
+
+    private static final long MB = 1 << 20;
+    private static final int JOBS = 400;
+    private static final String JOB = "x".repeat(16_000);
+    private static final String ABORTED = "after its first write";
+
+    private static void onNode(Path directory, Consumer<Connection> test) {
+        List<String> directives = new ArrayList<>(List.of("--dir", directory.toString(), "--appendonly", "yes",
+                "--enable-debug-command", "yes", "--memory-limit", "64mb"));
+        String digest;
+        try (TestNode node = TestNode.start(directives.toArray(String[]::new)); Connection client = node.connect()) {
+            test.accept(client);
+            assertThat(info(client, "memory_limit_used")).isLessThan(info(client, "memory_limit"));
+            directives.addAll(List.of("--memory-limit", Long.toString(info(client, "memory_limit"))));
+            digest = client.cli("DEBUG", "DIGEST");
+        }
+        try (TestNode node = TestNode.start(directives.toArray(String[]::new)); Connection client = node.connect()) {
+            assertThat(client.cli("DEBUG", "DIGEST")).isEqualTo(digest);
+        }
+    }
+
+    private static void addJobs(Connection client, String request) {
+        IntStream.range(0, JOBS).forEach(i -> ask(client, request + " " + i + JOB));
+    }
+
+    private static void leaveFree(Connection client, int mb) {
+        client.configure("memory-limit", Long.toString(info(client, "memory_limit_used") + mb * MB));
+    }
+
+    private static Frame ask(Connection client, String request) {
+        return client.ask(request.split(" ", -1));
+    }
+
+    private static Frame exec(Connection client, String requests) {
+        Stream.of(("MULTI; " + requests).split("; ", -1)).forEach(request -> ask(client, request));
+        return client.ask("EXEC");
+    }
+
+    private static long info(Connection client, String field) {
+        return client.ask("INFO").text().lines().filter(line -> line.startsWith(field + ":"))
+                .mapToLong(line -> Long.parseLong(line.substring(field.length() + 1))).findFirst().orElseThrow();
+    }
+
+    @Simulated
+    void aScriptMovesAllDueJobsOrNoneWithAnyFreeMemory(@TempDir Path directory) {
+        String move = "local due = redis.call('ZRANGE', 'delayed', 0, -1) redis.call('DEL', 'delayed') "
+                + "for _, job in ipairs(due) do redis.call('RPUSH', 'ready', job) end";
+        onNode(directory, client -> {
+            addJobs(client, "ZADD delayed 1");
+            int freeMb = 2;
+            do {
+                assertThat(client.ask("ZCARD", "delayed").text()).isEqualTo("" + JOBS);
+                assertThat(freeMb).isLessThan(26);
+                freeMb += 2;
+                leaveFree(client, freeMb);
+            } while (client.ask("EVAL", move, "0").isError());
+            assertThat(client.ask("LLEN", "ready").text()).isEqualTo("" + JOBS);
+            assertThat(client.cli("PROBLEMS")).doesNotContain(ABORTED);
+        });
+    }
+
+    @Simulated
+    void aTransactionDeletesNothingThatItCannotReturn(@TempDir Path directory) {
+        onNode(directory, client -> {
+            addJobs(client, "RPUSH log");
+            leaveFree(client, 6);
+            assertThat(List.of("LRANGE log 0 -1; DEL log", "INCR runs; LRANGE log 0 -1; DEL log", "INCR runs; LPOP log 400",
+                    "RENAME log taken; LRANGE taken 0 -1; DEL taken", "SELECT 1; INCR runs; SELECT 0; LRANGE log 0 -1; DEL log",
+                    "INCR runs; " + "LRANGE log 0 50; ".repeat(8) + "DEL log", "EVAL return(redis.call('LRANGE','log',0,-1)) 0; DEL log"))
+                    .allSatisfy(requests -> {
+                        assertThat(exec(client, requests).text()).startsWith("EXECABORT").contains("memory-limit");
+                        assertThat(client.cli("KEYS", "*")).isEqualTo("1) \"log\"");
+                        assertThat(client.ask("LLEN", "log").text()).isEqualTo("" + JOBS);
+                    });
+            long hits = info(client, "keyspace_hits");
+            assertThat(exec(client, "LPOP log 10; LRANGE log 0 9").items()).allMatch(jobs -> jobs.items().size() == 10);
+            assertThat(info(client, "keyspace_hits")).as("a dry run is no access").isEqualTo(hits + 1);
+        });
+    }
+
+    @Simulated
+    void aUnitThatOutgrowsTheReserveStopsAndIsReported(@TempDir Path directory) {
+        onNode(directory, client -> {
+            addJobs(client, "RPUSH log");
+            leaveFree(client, 4);
+            assertThat(exec(client, "INCR runs; EVAL return(redis.call('LRANGE','log',0,-1)) 0; DEL log").items())
+                    .extracting(Frame::isError).containsExactly(false, true, true);
+            assertThat(client.ask("LLEN", "log").text()).isEqualTo("" + JOBS);
+            assertThat(client.cli("PROBLEMS")).contains(ABORTED);
+        });
+    }
+
+    @Simulated
+    void aScriptThatHasWrittenUsesTheReserve(@TempDir Path directory) {
+        onNode(directory, client -> {
+            String offset = Long.toString(62 * MB - info(client, "memory_limit_used"));
+            assertThat(client.ask("EVAL", "redis.call('SETRANGE', 'a', ARGV[1], 1)", "0", offset).text()).startsWith("OOM");
+            assertThat(client.cli("EVAL", "redis.call('INCR', 'a') redis.call('SETRANGE', 'a', ARGV[1], 1) redis.call('DEL', 'a')", "0",
+                    offset)).isEqualTo("(nil)");
+        });
+    }
+
+    @Simulated
+    void workersDrainAFullQueueButCannotGrowItWithoutBound(@TempDir Path directory) {
+        String finish = "redis.call('RPOP', 'waiting') redis.call('RPUSH', 'results', ARGV[1])";
+        onNode(directory, client -> {
+            addJobs(client, "RPUSH waiting");
+            client.configure("maxmemory", "1mb");
+            leaveFree(client, 4);
+            long done = IntStream.range(0, JOBS).takeWhile(_ -> !client.ask("EVAL", finish, "0", JOB.repeat(3)).isError()).count();
+            assertThat(done).isBetween(20L, 200L);
+            assertThat(client.ask("LLEN", "waiting").text()).isEqualTo("" + (JOBS - done));
+            assertThat(info(client, "memory_pressure")).isLessThan(2);
+
+            assertThat(client.ask("EVAL", "return #redis.call('RPOP', 'waiting', 10)", "0").text()).isEqualTo("10");
+            assertThat(IntStream.range(0, JOBS).mapToObj(_ -> client.ask("EVAL", finish, "0", "ok"))).noneMatch(Frame::isError);
+        });
+    }
+
+    @Simulated
+    void aWorkerGetsABacklogInParts(@TempDir Path directory) {
+        onNode(directory, client -> {
+            ask(client, "XGROUP CREATE events workers 0 MKSTREAM");
+            addJobs(client, "XADD events * body");
+            leaveFree(client, 5);
+            int received = 0;
+            while (received < JOBS) {
+                Frame stream = ask(client, "XREADGROUP GROUP workers one STREAMS events >").items().getFirst();
+                assertThat(stream.items().getLast().items()).hasSizeBetween(1, JOBS / 2);
+                received += stream.items().getLast().items().size();
+                assertThat(ask(client, "XPENDING events workers").items().getFirst().text()).isEqualTo("" + received);
+            }
+        });
+    }
+
+    @Simulated
+    void aBlockedClientPopsNothingThatItCannotGet(@TempDir Path directory) {
+        onNode(directory, client -> {
+            addJobs(client, "RPUSH batch");
+            leaveFree(client, 4);
+            try (Connection worker = Connection.raw((int) info(client, "tcp_port"))) {
+                worker.request("BLMPOP", "0", "1", "ready", "LEFT", "COUNT", "1000");
+                await().until(() -> info(client, "blocked_clients") == 1);
+                ask(client, "RENAME batch ready");
+                assertThat(worker.frame().text()).startsWith("OOM");
+            }
+            assertThat(client.ask("LLEN", "ready").text()).isEqualTo("" + JOBS);
+        });
+    }
+
+    @Simulated
+    void aLongStringGrowsWithoutASecondCopy(@TempDir Path directory) {
+        onNode(directory, client -> {
+            String text = IntStream.range(0, JOBS).mapToObj(i -> i + JOB).collect(Collectors.joining());
+            client.ask("SET", "text", text);
+            leaveFree(client, 4);
+            assertThat(client.ask("APPEND", "text", JOB.repeat(5)).isError()).isFalse();
+            leaveFree(client, 32);
+            assertThat(client.ask("GET", "text").text().equals(text + JOB.repeat(5))).isTrue();
+        });
+    }
+}

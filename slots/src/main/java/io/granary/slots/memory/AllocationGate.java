@@ -1,0 +1,45 @@
+package io.granary.slots.memory;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides on the large allocations of a running command. Allocators are far from any object of their node, so the thread carries the gate.
+ * A thread without a gate allocates freely.
+ */
+public abstract class AllocationGate {
+
+    /** A smaller allocation does not ask. */
+    public static final long LARGE_BYTES = 1 << 20;
+
+    private static final ThreadLocal<@Nullable AllocationGate> CURRENT = new ThreadLocal<>();
+
+    /** What the memory is for. */
+    public enum Use { DATA, BUFFER, JAVA_HEAP }
+
+    /** Whether a command of a client is running. */
+    protected abstract boolean isActive();
+
+    /** Whether the allocation has to fail. */
+    public abstract boolean refuses(Use use, long bytes);
+
+    /** Sets the gate of this thread. Returns the previous one, which the caller installs again afterwards. */
+    public static @Nullable AllocationGate install(@Nullable AllocationGate gate) {
+        AllocationGate previous = CURRENT.get();
+        CURRENT.set(gate);
+        return previous;
+    }
+
+    /** The gate of the command that this thread runs for a client, if any. */
+    public static @Nullable AllocationGate active() {
+        AllocationGate gate = CURRENT.get();
+        return gate != null && gate.isActive() ? gate : null;
+    }
+
+    /** Throws a {@link MemoryExhaustedException} if the gate of this thread refuses an allocation. */
+    public static void require(Use use, long bytes) {
+        AllocationGate gate = bytes < LARGE_BYTES ? null : active();
+        if (gate != null && gate.refuses(use, bytes)) {
+            throw new MemoryExhaustedException("no room for " + bytes + " bytes within memory-limit");
+        }
+    }
+}
