@@ -30,8 +30,9 @@ record Clients(
                 base.faults(), base.log());
         access.users().listen(new UserConnections(registry));
         base.condition().budget().ledger().count(MemoryPart.CLIENTS, registry::bufferBytes);
+        Supplier<PubSub> pubsub = () -> new PubSub(keyspace.clientTables());
         ServedChannels channels = new ServedChannels(
-                new PubSub(), Stream.generate(PubSub::new).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());
+                pubsub.get(), Stream.generate(pubsub).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());
         BusyScripts busyScripts = new BusyScripts(base.condition(), keyspace);
         return new Clients(
                 access, registry, channels, new Tracking(keyspace, registry, base.configuration().number("tracking-table-max-keys")),

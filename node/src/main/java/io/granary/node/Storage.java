@@ -85,7 +85,8 @@ record Storage(
         budget.ledger().count(MemoryPart.DATA, keyspace::usedMemory);
         budget.ledger().count(MemoryPart.FLUSHED, keyspace.flushed()::bytes);
         budget.ledger().count(MemoryPart.SNAPSHOT, keyspace::snapshotBytes);
-        budget.ledger().count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes()
+        budget.ledger().count(MemoryPart.TABLES, keyspace.clientTables()::usedBytes);
+        budget.ledger().count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes() - keyspace.clientTables().usedBytes()
                 - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.ledger().bytes(MemoryPart.SNAPSHOT));
         budget.ledger().count(MemoryPart.LOG, history::memoryBytes);
         // indexes may enter the reserve, so that buffers give way to them

@@ -1,10 +1,13 @@
 package io.granary.node.commands;
 
+import io.granary.resp.Request;
 import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -18,19 +21,42 @@ final class FieldSets {
     private static final AttributeKey<FieldSets> KEY = AttributeKey.valueOf(FieldSets.class, "prepared");
     private static final long OVERHEAD_BYTES = 128;
 
-    /**
-     * The fields in the order in which a hash gets them.
-     *
-     * @param arguments for each field, its position in the request, and so that of its value
-     */
-    record FieldSet(byte[][] fields, int[] arguments) {
+    /** The fields in the order in which a hash gets them. They share one array, so their number does not lengthen GC pauses. */
+    static final class FieldSet {
+
+        private final byte[] names;
+        private final int[] starts;
+        private final int[] arguments;
+
+        /** @param arguments for each field, its position in the request, counted from {@code first} */
+        FieldSet(Request request, int first, int[] arguments) {
+            this.arguments = arguments;
+            long length = Arrays.stream(arguments).mapToLong(i -> request.length(first + i)).sum();
+            HeapRoom.requireWithin(HeapLimit.FIELD_SETS, length);
+            HeapRoom.require(length);
+            ByteBuffer packed = ByteBuffer.allocate(Math.toIntExact(length));
+            starts = new int[arguments.length + 1];
+            for (int i = 0; i < arguments.length; i++) {
+                starts[i + 1] = packed.put(request.toBytes(first + arguments[i])).position();
+            }
+            names = packed.array();
+        }
+
+        int size() {
+            return arguments.length;
+        }
+
+        byte[] field(int i) {
+            return Arrays.copyOfRange(names, starts[i], starts[i + 1]);
+        }
+
+        /** The position of a field's value among the values of a request. */
+        int argument(int i) {
+            return arguments[i];
+        }
 
         private long bytes(ByteBuffer name) {
-            long bytes = OVERHEAD_BYTES + name.remaining();
-            for (byte[] field : fields) {
-                bytes += OVERHEAD_BYTES + field.length;
-            }
-            return bytes;
+            return OVERHEAD_BYTES * (1 + size()) + name.remaining() + names.length;
         }
     }
 

@@ -70,8 +70,7 @@ public final class HashImportCommands {
                 .sorted(Comparator.<Integer>comparingInt(i -> fields[i].length)
                         .thenComparing(i -> fields[i], Arrays::compareUnsigned))
                 .mapToInt(i -> i).toArray();
-        byte[][] sorted = Arrays.stream(arguments).mapToObj(i -> fields[i]).toArray(byte[][]::new);
-        prepared(call).put(request.toBytes(2), new FieldSet(sorted, arguments));
+        prepared(call).put(request.toBytes(2), new FieldSet(request, first, arguments));
         call.reply().ok();
     }
 
@@ -82,11 +81,11 @@ public final class HashImportCommands {
                 throw Errors.err("no such fieldset");
             }
             int firstValue = 4;
-            if (call.argc() - firstValue != fields.fields().length) {
+            if (call.argc() - firstValue != fields.size()) {
                 throw Errors.err("value count does not match fieldset field count");
             }
-            for (int i = 0; i < fields.fields().length; i++) {
-                hash.put(fields.fields()[i], firstValue + fields.arguments()[i]);
+            for (int i = 0; i < fields.size(); i++) {
+                hash.put(fields.field(i), firstValue + fields.argument(i));
             }
             hash.store();
         }

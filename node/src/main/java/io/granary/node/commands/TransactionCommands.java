@@ -11,7 +11,6 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.node.client.Caller;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.transaction.Transaction;
-import io.granary.node.transaction.Transaction.WatchedKey;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
@@ -22,6 +21,7 @@ import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.Watcher;
 import java.util.BitSet;
 import java.util.List;
 
@@ -126,7 +126,7 @@ public final class TransactionCommands {
         }
         boolean runsLater = false;
         try {
-            if (transaction.watchedKeyExpired(keyspace, call.nowMs()) || transaction.spoiled()) {
+            if (transaction.spoiled() || transaction.watchedKeyExpired(call.nowMs())) {
                 call.reply().nullArray();
             } else if (call.nested().runElsewhere()) {
                 // a client of the standalone server takes its transaction to another node
@@ -174,8 +174,9 @@ public final class TransactionCommands {
             stripes.set(0, keyspace.stripes());
             return stripes;
         }
-        for (WatchedKey watched : transaction.watched()) {
-            stripes.set(watched.slot() & keyspace.stripes() - 1);
+        Watcher watcher = transaction.watcher();
+        if (watcher != null) {
+            watcher.addStripes(stripes);
         }
         if (call.argc() > 1) {
             ExecConditions.keys(call.request(), (key, _) -> stripes.set(ExecConditions.slot(call, key) & keyspace.stripes() - 1));

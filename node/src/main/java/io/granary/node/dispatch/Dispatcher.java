@@ -208,7 +208,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             return;
         }
         session.transaction().discard();
-        services.watches().unwatch(session);
+        services.watches().forget(session);
     }
 
     /** Frees the buffers of scripts and of blocked clients. */

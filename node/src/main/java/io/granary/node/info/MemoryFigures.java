@@ -44,7 +44,8 @@ public final class MemoryFigures {
      * @param data records and tables, exactly as allocated
      * @param flushed the keys that UNDO FLUSHALL can bring back
      * @param snapshot old parts of large values that a running snapshot still needs
-     * @param committed pages that hold any of these three
+     * @param clientTables subscriptions and watched keys
+     * @param committed pages that hold any of these four
      * @param retained free pages that the system has not got back yet
      * @param resident the whole process, the JVM included
      * @param history the replication log
@@ -54,12 +55,13 @@ public final class MemoryFigures {
      * @param defragPercent the share of a core that compaction may take now; 0 if it is not running
      */
     public record Snapshot(
-            long used, long peak, long startup, long data, long flushed, long snapshot, TableFigures tables, long committed, long retained,
-            long clients, long history, long backlog, long replicas, long resident, long heap, long system, int defragPercent) {
+            long used, long peak, long startup, long data, long flushed, long snapshot, long clientTables, TableFigures tables,
+            long committed, long retained, long clients, long history, long backlog, long replicas, long resident, long heap,
+            long system, int defragPercent) {
 
         /** All that is in the pages. */
         public long allocated() {
-            return data + flushed + snapshot;
+            return data + flushed + snapshot + clientTables;
         }
 
         /** The unused parts of the pages. The figures are read one after the other, so their difference might be negative. */
@@ -108,7 +110,8 @@ public final class MemoryFigures {
         long used = data + clients + backlog + replicas;
         long heap = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
         return new Snapshot(
-                used, rates.peakMemory(used), startup, data, keyspace.flushed().bytes(), keyspace.snapshotBytes(), tables(),
+                used, rates.peakMemory(used), startup, data, keyspace.flushed().bytes(), keyspace.snapshotBytes(),
+                keyspace.clientTables().usedBytes(), tables(),
                 memory.pageBytes(), memory.retainedBytes(), clients, log, backlog, replicas, resident.value(), heap,
                 system.value(), defrag.effort());
     }

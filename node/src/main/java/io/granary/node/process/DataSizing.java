@@ -47,7 +47,7 @@ public final class DataSizing {
 
     /** The most data, with their gaps, that the node could hold in the place of all its parts; the highest number without a limit. */
     public long capacityBytes() {
-        return limit.isSet() ? limit.bytesOrMax() - limit.stepBytes() - ledger.runtimeBytes() : Long.MAX_VALUE;
+        return limit.isSet() ? limit.bytesOrMax() - limit.stepBytes() - fixedBytes() : Long.MAX_VALUE;
     }
 
     /**
@@ -95,9 +95,14 @@ public final class DataSizing {
                 : Math.max(fitting(spaceBytes() - freeBytes), Math.min(automaticBytes(), fitting(lastingSpaceBytes() - freeBytes)));
     }
 
-    /** The limit less the JVM, and less the gaps that stay beyond their planned part. */
+    /** The memory that does not give way to data: the JVM, and the tables of clients. */
+    private long fixedBytes() {
+        return ledger.runtimeBytes() + ledger.bytes(MemoryPart.TABLES);
+    }
+
+    /** The limit less these bytes, and less the gaps that stay beyond their planned part. */
     private long spaceBytes() {
-        long bytes = limit.bytesOrMax() - ledger.runtimeBytes();
+        long bytes = limit.bytesOrMax() - fixedBytes();
         long unplanned = Math.min(settledGapBytes, ledger.bytes(MemoryPart.GAPS)) - Math.max(0, bytes) / GAPS_DIVISOR;
         // bounded, because evictions make further gaps
         return bytes - Math.clamp(unplanned, 0, limit.bytes() / LEAST_DIVISOR);

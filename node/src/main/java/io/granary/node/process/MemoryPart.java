@@ -15,11 +15,13 @@ public enum MemoryPart {
     LOG,
     /** Records and changes that wait for the target of a slot move. */
     MOVES,
+    /** Subscriptions and watched keys. New ones are refused if there is no room. */
+    TABLES,
     /** Requests, transactions and replies. */
     CLIENTS;
 
-    /** Whether the node can give this part up without the loss of a key. */
+    /** Whether the node can give this part up without the loss of a key or a subscription. */
     boolean isBuffer() {
-        return this != DATA && this != GAPS;
+        return this != DATA && this != GAPS && this != TABLES;
     }
 }

@@ -189,6 +189,7 @@ final class ExportedNames {
             mem_budget_snapshot mem_budget_snapshot_bytes
             mem_budget_log mem_budget_log_bytes
             mem_budget_moves mem_budget_moves_bytes
+            mem_budget_tables mem_budget_tables_bytes
             mem_budget_clients mem_budget_clients_bytes
             mem_budget_runtime mem_budget_runtime_bytes
             memory_pressure

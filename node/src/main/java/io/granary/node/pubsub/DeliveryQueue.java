@@ -2,11 +2,14 @@ package io.granary.node.pubsub;
 
 import io.granary.node.client.ClientSession;
 import io.granary.slots.memory.SpinLock;
+import io.granary.slots.roster.TableMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,33 +22,53 @@ final class DeliveryQueue implements Runnable {
     private static final int PIECE_BYTES = 64 * 1024;
 
     private final EventLoop loop;
+    private final int number;
     private final SpinLock lock;
     private final DeliveryBacklog backlog;
 
-    /** Guarded by the lock, like the next two fields. */
+    /** Guarded by the lock, like the next three fields. */
     private MessageBatch filling = new MessageBatch();
+    /** The topics whose subscribers must be disconnected because they have missed a message. */
+    private final Set<Topic> missed = new HashSet<>();
     private boolean awake;
     private @Nullable DeliveryQueue nextAsleep;
 
-    /** Used by the event loop only, like the next field. */
+    /** Used by the event loop only, like the next fields. */
     private MessageBatch delivering = new MessageBatch();
     private final List<ClientSession> unflushed = new ArrayList<>();
+    private final LoopSubscribers subscribers;
+    private final Departures departures;
 
-    DeliveryQueue(EventLoop loop, SpinLock lock, DeliveryBacklog backlog) {
+    /** @param number the position among the queues of a {@link PubSub} */
+    DeliveryQueue(EventLoop loop, int number, SpinLock lock, DeliveryBacklog backlog, TableMemory memory) {
         this.loop = loop;
+        this.number = number;
         this.lock = lock;
         this.backlog = backlog;
+        subscribers = new LoopSubscribers(memory);
+        departures = new Departures(loop);
+    }
+
+    int number() {
+        return number;
+    }
+
+    LoopSubscribers subscribers() {
+        return subscribers;
+    }
+
+    Departures departures() {
+        return departures;
     }
 
     // ---- under the lock ----
 
-    void add(LoopSubscribers to, Message message) {
+    void add(Topic to, Message message) {
         if (!backlog.isFull()) {
             message.retain();
             backlog.add(message.cost());
             filling.add(to, message);
-        } else if (!to.missed()) {
-            to.missed(true);
+        } else if (missed.add(to)) {
             filling.add(to, null);
         }
         if (!awake) {
@@ -129,8 +152,8 @@ final class DeliveryQueue implements Runnable {
         for (int from = 0, to; from < batch.size(); from = to) {
             to = endOfPiece(batch, from);
             if (batch.message(from) == null) {
-                disconnect(batch.receivers(from));
-            } else if (batch.receivers(from).size() > 0) {
+                disconnect(batch.topic(from));
+            } else {
                 send(batch, from, to, caller);
             }
             for (int i = from; i < to; i++) {
@@ -159,7 +182,7 @@ final class DeliveryQueue implements Runnable {
             return to;
         }
         int bytes = first.length();
-        while (to < batch.size() && batch.receivers(to) == batch.receivers(from) && batch.message(to) != null
+        while (to < batch.size() && batch.topic(to).equals(batch.topic(from)) && batch.message(to) != null
                 && !batch.message(to).isShared() && bytes < PIECE_BYTES) {
             bytes += batch.message(to++).length();
         }
@@ -167,11 +190,9 @@ final class DeliveryQueue implements Runnable {
     }
 
     private void send(MessageBatch batch, int from, int to, @Nullable Subscriber caller) {
-        LoopSubscribers receivers = batch.receivers(from);
         ByteBuf resp2 = null;
         ByteBuf resp3 = null;
-        for (int i = 0; i < receivers.size(); i++) {
-            Subscriber subscriber = receivers.get(i);
+        for (Subscriber subscriber : subscribers.of(batch.topic(from))) {
             ByteBuf text;
             if (subscriber.session().resp3()) {
                 resp3 = resp3 == null ? encode(subscriber, batch, from, to) : resp3;
@@ -201,17 +222,17 @@ final class DeliveryQueue implements Runnable {
         ByteBufAllocator allocator = subscriber.session().channel().alloc();
         boolean resp3 = subscriber.session().resp3();
         return batch.message(from).isShared()
-                ? PushText.message(allocator, batch.receivers(from).topic(), batch.message(from), resp3)
+                ? PushText.message(allocator, batch.topic(from), batch.message(from), resp3)
                 : PushText.messages(allocator, batch, from, to, resp3);
     }
 
     /** Disconnects subscribers that have missed a message. They would not notice the loss otherwise. */
-    private void disconnect(LoopSubscribers receivers) {
+    private void disconnect(Topic topic) {
         lock.lock();
-        receivers.missed(false);
+        missed.remove(topic);
         lock.unlock();
-        for (int i = 0; i < receivers.size(); i++) {
-            receivers.get(i).session().pushes().tooSlow();
+        for (Subscriber subscriber : subscribers.of(topic)) {
+            subscriber.session().pushes().tooSlow();
         }
     }
 }

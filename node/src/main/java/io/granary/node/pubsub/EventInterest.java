@@ -15,7 +15,6 @@ import java.util.Set;
  */
 public final class EventInterest {
 
-    private static final List<String> EVENT_CHANNELS = List.of("__keyspace@", "__keyevent@");
     private static final String SPECIAL_IN_PATTERNS = "*?[\\";
 
     /** Heartbeats hold the text, so it must be short. */
@@ -23,7 +22,9 @@ public final class EventInterest {
 
     private static final char CHANNEL = 'c';
     private static final char PATTERN = 'p';
-    private static final String ALL = entry(PATTERN, "__key*");
+
+    /** The text for all events. */
+    static final String ALL = entry(PATTERN, "__key*");
 
     private final Set<ChannelName> channels = new HashSet<>();
     private final List<Glob> patterns = new ArrayList<>();
@@ -64,36 +65,26 @@ public final class EventInterest {
     }
 
     /** Whether keyspace events may go to subscribers of this topic. */
-    static boolean isOf(Topic topic) {
-        String name = topic.name().toString();
-        return switch (topic.kind()) {
-            case CHANNEL -> EVENT_CHANNELS.stream().anyMatch(name::startsWith);
-            case PATTERN -> {
-                String plain = plainBeginning(name);
-                yield EVENT_CHANNELS.stream().anyMatch(event -> event.startsWith(plain) || plain.startsWith(event));
-            }
-            case SHARD_CHANNEL -> false;
-        };
+    static boolean isOf(TopicKind kind, byte[] name) {
+        return kind != TopicKind.SHARD_CHANNEL && (mayStartWith("__keyspace@", kind, name) || mayStartWith("__keyevent@", kind, name));
     }
 
-    private static String plainBeginning(String pattern) {
-        int end = 0;
-        while (end < pattern.length() && SPECIAL_IN_PATTERNS.indexOf(pattern.charAt(end)) < 0) {
-            end++;
+    private static boolean mayStartWith(String prefix, TopicKind kind, byte[] name) {
+        int equal = 0;
+        while (equal < Math.min(prefix.length(), name.length) && name[equal] == prefix.charAt(equal)) {
+            equal++;
         }
-        return pattern.substring(0, end);
+        return equal == prefix.length()
+                || (kind == TopicKind.PATTERN && equal < name.length && SPECIAL_IN_PATTERNS.indexOf(name[equal]) >= 0);
     }
 
-    /** The text about these topics for other nodes. */
-    static String text(Iterable<Topic> topics) {
-        StringBuilder text = new StringBuilder();
-        for (Topic topic : topics) {
-            if (text.length() + 3 + topic.name().bytes().length > TEXT_MAX) {
-                return ALL;
-            }
-            text.append(entry(topic.kind() == TopicKind.PATTERN ? PATTERN : CHANNEL, topic.name().toString()));
+    /** Appends a topic to the text for other nodes. Returns false if it does not fit. */
+    static boolean append(StringBuilder text, TopicKind kind, byte[] name) {
+        boolean fits = text.length() + 3 + name.length <= TEXT_MAX;
+        if (fits) {
+            text.append(entry(kind == TopicKind.PATTERN ? PATTERN : CHANNEL, new String(name, ISO_8859_1)));
         }
-        return text.toString();
+        return fits;
     }
 
     private static String entry(char kind, String name) {

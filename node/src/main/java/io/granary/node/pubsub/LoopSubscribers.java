@@ -1,94 +1,152 @@
 package io.granary.node.pubsub;
 
+import static io.granary.slots.roster.TableMemory.NONE;
+
+import io.granary.slots.Slot;
+import io.granary.slots.roster.CellRing;
+import io.granary.slots.roster.Roster;
+import io.granary.slots.roster.TableMemory;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of one topic on one event loop.
- *
- * <p>Publishers read the number of subscribers under the lock of {@link PubSub}. The event loop has the list of subscribers.
- * The two differ while a client subscribes or unsubscribes. First the number changes, then the event loop delivers all earlier
- * messages, then the list changes. So each message reaches exactly the clients that its publisher has counted.
+ * The subscriptions of the clients of one event loop, stored off-heap. Only this event loop uses them. A subscription is
+ * the address of a {@link Roster} entry. It is also in a list of its client, and for a shard channel in one of its slot.
  */
 final class LoopSubscribers {
 
-    private final Topic topic;
-    private final DeliveryQueue queue;
-    private final @Nullable LoopSubscribers next;
-    private int expected;
+    private static final int KINDS = TopicKind.values().length;
+    private static final CellRing OF_CLIENT = new CellRing(Roster.FIELDS);
+    private static final CellRing OF_SLOT = new CellRing(OF_CLIENT.offset() + CellRing.BYTES);
 
-    private Subscription[] subscriptions = new Subscription[1];
-    private int size;
-    private boolean missed;
+    private final TableMemory memory;
+    private final Roster[] rosters = new Roster[KINDS];
+    /** The clients with subscriptions, by their numbers in the rosters. */
+    private @Nullable Subscriber[] clients = new Subscriber[1];
+    private final BitSet usedNumbers = new BitSet();
+    /** Empty until a client subscribes to a shard channel. */
+    private long[] firstOfSlot = {};
 
-    LoopSubscribers(Topic topic, DeliveryQueue queue, @Nullable LoopSubscribers next) {
-        this.topic = topic;
-        this.queue = queue;
-        this.next = next;
+    LoopSubscribers(TableMemory memory) {
+        this.memory = memory;
+        Arrays.setAll(rosters, _ -> new Roster(memory));
     }
 
-    Topic topic() {
-        return topic;
+    private Roster roster(TopicKind kind) {
+        return rosters[kind.ordinal()];
     }
 
-    DeliveryQueue queue() {
-        return queue;
-    }
-
-    /** The subscribers of the same topic on another event loop, or null. */
-    @Nullable LoopSubscribers next() {
-        return next;
-    }
-
-    // ---- under the lock ----
-
-    int expected() {
-        return expected;
-    }
-
-    void expect(int more) {
-        expected += more;
-    }
-
-    /** Whether these subscribers must be disconnected because they have missed a message. */
-    boolean missed() {
-        return missed;
-    }
-
-    void missed(boolean now) {
-        missed = now;
-    }
-
-    // ---- on the event loop ----
-
-    int size() {
-        return size;
-    }
-
-    Subscriber get(int i) {
-        return subscriptions[i].subscriber();
-    }
-
-    Subscription last() {
-        return subscriptions[size - 1];
-    }
-
-    Subscription add(Subscriber subscriber) {
-        if (size == subscriptions.length) {
-            subscriptions = Arrays.copyOf(subscriptions, size * 2);
+    /** The subscribers of a topic, in the order in which they have subscribed. */
+    List<Subscriber> of(Topic topic) {
+        Roster roster = roster(topic.kind());
+        List<Subscriber> subscribers = new ArrayList<>();
+        for (long each = roster.first(topic.name()); each != NONE; each = roster.next(each)) {
+            subscribers.add(subscriber(topic.kind(), each));
         }
-        Subscription added = new Subscription(subscriber, this, size);
-        subscriptions[size++] = added;
-        return added;
+        return subscribers;
     }
 
-    void remove(Subscription removed) {
-        Subscription last = subscriptions[--size];
-        subscriptions[removed.place()] = last;
-        last.place(removed.place());
-        subscriptions[size] = null;
-        if (size < subscriptions.length / 4) {
-            subscriptions = Arrays.copyOf(subscriptions, subscriptions.length / 2);
+    Subscriber subscriber(TopicKind kind, long subscription) {
+        return Objects.requireNonNull(clients[(int) roster(kind).client(subscription)]);
+    }
+
+    Topic topic(TopicKind kind, long subscription) {
+        return new Topic(kind, roster(kind).name(subscription));
+    }
+
+    /** Whether no other client of this event loop has subscribed to the same topic. */
+    boolean isAlone(TopicKind kind, long subscription) {
+        return roster(kind).isAlone(subscription);
+    }
+
+    /** A subscription to a shard channel of this slot, or {@link TableMemory#NONE}. */
+    long firstOfSlot(int slot) {
+        return firstOfSlot.length == 0 ? NONE : firstOfSlot[slot];
+    }
+
+    private static int slot(Topic shardChannel) {
+        byte[] name = shardChannel.name().bytes();
+        return Slot.of(MemorySegment.ofArray(name), 0, name.length);
+    }
+
+    /** The subscriptions of one client. */
+    final class OfClient {
+
+        private final long[] first = new long[KINDS];
+        private final int[] counts = new int[KINDS];
+        private int total;
+        /** Valid while the client has subscriptions. */
+        private int number;
+
+        int count(TopicKind kind) {
+            return counts[kind.ordinal()];
+        }
+
+        /** The oldest subscription, or {@link TableMemory#NONE}. */
+        long first(TopicKind kind) {
+            return first[kind.ordinal()];
+        }
+
+        /** The subscription to a topic, or {@link TableMemory#NONE}. */
+        long find(Topic topic) {
+            return total == 0 ? NONE : roster(topic.kind()).find(topic.name(), number);
+        }
+
+        Stream<byte[]> names(TopicKind kind) {
+            return LongStream.iterate(first(kind), each -> each != NONE, each -> OF_CLIENT.next(memory, first(kind), each))
+                    .mapToObj(each -> roster(kind).name(each).bytes());
+        }
+
+        /** Adds a new subscription. If there is no memory, it throws and changes nothing. */
+        void add(Topic topic, Subscriber client) {
+            TopicKind kind = topic.kind();
+            boolean sharded = kind == TopicKind.SHARD_CHANNEL;
+            if (total == 0) {
+                number = usedNumbers.nextClearBit(0);
+            }
+            long added = roster(kind).add(topic.name(), number, (sharded ? OF_SLOT : OF_CLIENT).offset() + CellRing.BYTES);
+            first[kind.ordinal()] = OF_CLIENT.add(memory, first(kind), added);
+            counts[kind.ordinal()]++;
+            if (total++ == 0) {
+                assignNumber(client);
+            }
+            if (sharded) {
+                if (firstOfSlot.length == 0) {
+                    firstOfSlot = new long[Slot.COUNT];
+                }
+                int slot = slot(topic);
+                firstOfSlot[slot] = OF_SLOT.add(memory, firstOfSlot[slot], added);
+            }
+        }
+
+        void remove(Topic topic, long subscription) {
+            TopicKind kind = topic.kind();
+            if (kind == TopicKind.SHARD_CHANNEL) {
+                int slot = slot(topic);
+                firstOfSlot[slot] = OF_SLOT.remove(memory, firstOfSlot[slot], subscription);
+            }
+            first[kind.ordinal()] = OF_CLIENT.remove(memory, first(kind), subscription);
+            counts[kind.ordinal()]--;
+            roster(kind).remove(subscription);
+            memory.free(subscription);
+            if (--total == 0) {
+                assignNumber(null);
+            }
+        }
+
+        private void assignNumber(@Nullable Subscriber client) {
+            if (number == clients.length) {
+                clients = Arrays.copyOf(clients, 2 * number);
+            }
+            clients[number] = client;
+            usedNumbers.set(number, client != null);
         }
     }
 }

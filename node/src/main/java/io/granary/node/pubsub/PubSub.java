@@ -1,20 +1,25 @@
 package io.granary.node.pubsub;
 
+import static io.granary.slots.roster.TableMemory.NONE;
+
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Glob;
-import io.granary.slots.command.LiteralIndex;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.SpinLock;
+import io.granary.slots.roster.Name;
+import io.granary.slots.roster.TableMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,27 +29,45 @@ import org.jspecify.annotations.Nullable;
  * with subscribers at once, and a client subscribes or unsubscribes between two messages. So all clients see the messages in
  * the same order. PUBLISH returns exactly the number of clients that get the message, as in Redis, where a single thread does
  * everything.
+ *
+ * <p>Publishers see the {@link Topics}, and each event loop has its {@link LoopSubscribers}. The two differ while a client
+ * subscribes or unsubscribes. First the topic changes, then the event loop delivers all earlier messages, then its
+ * subscribers change. So each message reaches exactly the clients that its publisher has counted.
  */
 public final class PubSub {
 
     /** Undelivered messages may take this fraction of the heap. */
     private static final int HEAP_PARTS_OF_BACKLOG = 16;
 
-    /** What one subscription takes on the heap beside the name, about, in bytes. */
+    /** What one subscription counts towards the limit beside its name, in bytes. */
     private static final int SUBSCRIPTION_BYTES = 256;
 
     private final SpinLock lock = new SpinLock();
-    private final Map<ChannelName, Topic> channels = new ConcurrentHashMap<>();
-    private final Map<ChannelName, Topic> patterns = new ConcurrentHashMap<>();
-    private final LiteralIndex<Topic> patternIndex = new LiteralIndex<>();
-    private final Map<ChannelName, Topic> shardChannels = new ConcurrentHashMap<>();
+    private final TableMemory memory;
+    private final Topics channels;
+    private final Topics patterns;
+    private final Topics shardChannels;
+    private final PatternIndex patternIndex;
     private final Map<EventLoop, DeliveryQueue> queues = new ConcurrentHashMap<>();
-    private final EventSubscriptions events = new EventSubscriptions();
+    /** Guarded by the lock. */
+    private final List<DeliveryQueue> queuesByNumber = new ArrayList<>();
     private final ArrivingSubscribers arriving = new ArrivingSubscribers(this);
     private final DeliveryBacklog backlog = new DeliveryBacklog(Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_BACKLOG);
     private final HeapShare share = new HeapShare(HeapLimit.SUBSCRIPTIONS);
     /** Null outside of a cluster. */
     private volatile @Nullable RelayQueue relay;
+
+    private final AtomicBoolean eventInterestChanged = new AtomicBoolean();
+    private volatile Runnable onEventInterest = () -> { };
+    private String eventInterest = "";
+
+    public PubSub(TableMemory memory) {
+        this.memory = memory;
+        channels = new Topics(TopicKind.CHANNEL, memory);
+        patterns = new Topics(TopicKind.PATTERN, memory);
+        shardChannels = new Topics(TopicKind.SHARD_CHANNEL, memory);
+        patternIndex = new PatternIndex(memory);
+    }
 
     /** Starts to send the messages of clients to the other nodes of a cluster. */
     public void relay(Relay ofCluster) {
@@ -59,7 +82,7 @@ public final class PubSub {
         }
     }
 
-    private Map<ChannelName, Topic> topics(TopicKind kind) {
+    private Topics topics(TopicKind kind) {
         return switch (kind) {
             case CHANNEL -> channels;
             case PATTERN -> patterns;
@@ -68,12 +91,22 @@ public final class PubSub {
     }
 
     DeliveryQueue queue(EventLoop loop) {
-        return queues.computeIfAbsent(loop, each -> new DeliveryQueue(each, lock, backlog));
+        return queues.computeIfAbsent(loop, _ -> {
+            lock.lock();
+            DeliveryQueue queue = new DeliveryQueue(loop, queuesByNumber.size(), lock, backlog, memory);
+            queuesByNumber.add(queue);
+            lock.unlock();
+            return queue;
+        });
+    }
+
+    Topic topic(TopicKind kind, byte[] name) {
+        return new Topic(kind, memory.name(name));
     }
 
     // ---- subscribing, on the client's event loop ----
 
-    /** The heap of all subscriptions. */
+    /** The limit of all subscriptions. */
     HeapShare share() {
         return share;
     }
@@ -83,78 +116,59 @@ public final class PubSub {
         return (long) SUBSCRIPTION_BYTES + nameBytes;
     }
 
-    /** Begins a subscription whose {@link #cost} the caller has taken. */
-    Subscription subscribe(TopicKind kind, ChannelName name, Subscriber subscriber) {
-        LoopSubscribers group = null;
-        boolean first = false;
-        while (group == null) {
-            Topic topic = topics(kind).computeIfAbsent(name, missing -> begin(kind, missing));
-            lock.lock();
-            if (!topic.ended()) {
-                group = topic.join(subscriber.queue());
-                first = topic.subscribers() == 1;
-                subscriber.queue().take();
-            }
+    /** Counts a new subscriber, and delivers the earlier messages. If there is no memory, it throws and changes nothing. */
+    void join(Topic topic, Subscriber subscriber) {
+        DeliveryQueue queue = subscriber.queue();
+        if (topic.kind() == TopicKind.PATTERN) {
+            patternIndex.add(topic.name());
+        }
+        boolean joined = false;
+        boolean ofEvents;
+        lock.lock();
+        try {
+            ofEvents = topics(topic.kind()).join(topic.name(), queue.number());
+            joined = true;
+            queue.take();
+        } finally {
             lock.unlock();
-            if (group == null) {
-                forget(topic);
+            if (!joined) {
+                removeFromIndex(topic);
             }
         }
-        if (first) {
-            events.begin(group.topic());
-        }
-        subscriber.queue().deliver(subscriber);
-        Subscription added = group.add(subscriber);
-        arriving.subscribed();
-        return added;
+        announceEventInterest(ofEvents);
+        queue.deliver(subscriber);
     }
 
     /**
-     * Ends a subscription. The client still gets all earlier messages.
+     * The opposite of {@link #join}.
      *
-     * @param caller the client whose command does this, or null
+     * @param lastOfLoop whether the topic has no other subscriber on this event loop
+     * @param connected whether the client still gets the earlier messages. The caller then {@linkplain DeliveryQueue#deliver delivers} them
      */
-    void unsubscribe(Subscription subscription, @Nullable Subscriber caller) {
-        LoopSubscribers group = subscription.group();
-        Topic topic = group.topic();
+    void leave(Topic topic, DeliveryQueue queue, boolean lastOfLoop, boolean connected) {
+        boolean ofEvents;
         lock.lock();
-        topic.leave(group);
-        group.queue().take();
-        lock.unlock();
-        group.queue().deliver(caller);
-        remove(subscription);
+        try {
+            ofEvents = topics(topic.kind()).leave(topic.name(), queue.number(), lastOfLoop);
+            if (connected) {
+                queue.take();
+            }
+        } finally {
+            lock.unlock();
+        }
+        removeFromIndex(topic);
+        announceEventInterest(ofEvents);
     }
 
-    /** Ends a subscription of a client whose connection is closed. */
-    void leave(Subscription subscription) {
-        Topic topic = subscription.group().topic();
-        lock.lock();
-        topic.leave(subscription.group());
-        lock.unlock();
-        remove(subscription);
-    }
-
-    private void remove(Subscription subscription) {
-        Topic topic = subscription.group().topic();
-        subscription.group().remove(subscription);
-        share.give(cost(topic.name().bytes().length));
-        if (topic.ended()) {
-            events.end(topic);
-            forget(topic);
+    private void removeFromIndex(Topic topic) {
+        if (topic.kind() == TopicKind.PATTERN) {
+            patternIndex.remove(topic.name());
         }
     }
 
-    private Topic begin(TopicKind kind, ChannelName name) {
-        Topic topic = new Topic(kind, name);
-        if (kind == TopicKind.PATTERN) {
-            patternIndex.add(topic, topic.literals());
-        }
-        return topic;
-    }
-
-    private void forget(Topic ended) {
-        if (topics(ended.kind()).remove(ended.name(), ended) && ended.kind() == TopicKind.PATTERN) {
-            patternIndex.remove(ended);
+    private void announceEventInterest(boolean changed) {
+        if (changed && !eventInterestChanged.getAndSet(true)) {
+            onEventInterest.run();
         }
     }
 
@@ -165,22 +179,15 @@ public final class PubSub {
     public void endShardChannels(SlotSet slots) {
         for (DeliveryQueue queue : queues.values()) {
             if (queue.isMine()) {
-                for (Topic topic : shardChannels.values()) {
-                    if (slots.contains(topic.slot())) {
-                        end(topic, queue);
-                    }
-                }
+                slots.forEach(slot -> endShardChannels(slot, queue.subscribers()));
                 queue.flush();
             }
         }
     }
 
-    private void end(Topic topic, DeliveryQueue queue) {
-        lock.lock();
-        LoopSubscribers group = topic.on(queue);
-        lock.unlock();
-        while (group != null && group.size() > 0) {
-            group.last().subscriber().lose(group.last());
+    private static void endShardChannels(int slot, LoopSubscribers subscribers) {
+        for (long each = subscribers.firstOfSlot(slot); each != NONE; each = subscribers.firstOfSlot(slot)) {
+            subscribers.subscriber(TopicKind.SHARD_CHANNEL, each).lose(each);
         }
     }
 
@@ -189,7 +196,7 @@ public final class PubSub {
     /** Publishes a message in the whole cluster. Returns the number of deliveries on this node. */
     int publish(TopicKind kind, Request request, int channel, int text, Caller publisher) {
         ChannelName name = new ChannelName(request.toBytes(channel));
-        Topic exact = topics(kind).get(name);
+        Topic exact = subscribed(kind, name);
         List<Topic> matching = matching(kind, name);
         ClientSession relayed = relay != null && relay.hasReceivers() && !publisher.trusted() ? (ClientSession) publisher : null;
         if (exact == null && matching.isEmpty() && relayed == null) {
@@ -200,7 +207,7 @@ public final class PubSub {
 
     /** Publishes a message on this node. Returns the number of deliveries. */
     int publish(Message message) {
-        Topic exact = topics(message.kind()).get(message.channel());
+        Topic exact = subscribed(message.kind(), message.channel());
         return post(exact, matching(message.kind(), message.channel()), null, message);
     }
 
@@ -216,39 +223,39 @@ public final class PubSub {
 
     /** Whether a message would be delivered on this node. */
     public boolean isWanted(TopicKind kind, ChannelName channel) {
-        return topics(kind).containsKey(channel) || !matching(kind, channel).isEmpty();
+        return subscribed(kind, channel) != null || !matching(kind, channel).isEmpty();
     }
 
     /** Delivers a message of another node on this node. The text is at the end of a frame. */
     public void deliver(TopicKind kind, ChannelName channel, ByteBuf frame, int textAt) {
-        Topic exact = topics(kind).get(channel);
+        Topic exact = subscribed(kind, channel);
         List<Topic> matching = matching(kind, channel);
         if (exact != null || !matching.isEmpty()) {
             post(exact, matching, null, Message.of(kind, channel, frame, textAt));
         }
     }
 
+    /** The topic of a channel, or null if it has no subscribers. */
+    private @Nullable Topic subscribed(TopicKind kind, ChannelName channel) {
+        if (count(kind) == 0) {
+            return null;
+        }
+        Topic topic = topic(kind, channel.bytes());
+        return subscribers(topic) == 0 ? null : topic;
+    }
+
     /** The patterns that match a channel; none match a shard channel. */
     private List<Topic> matching(TopicKind kind, ChannelName channel) {
-        if (kind != TopicKind.CHANNEL || patterns.isEmpty()) {
-            return List.of();
-        }
-        List<Topic> matching = new ArrayList<>();
-        for (Topic pattern : patternIndex.candidates(channel.bytes())) {
-            if (pattern.matches(channel)) {
-                matching.add(pattern);
-            }
-        }
-        return matching;
+        return kind != TopicKind.CHANNEL || patterns.size() == 0 ? List.of() : patternIndex.matching(channel.bytes());
     }
 
     /** @param relayed the publisher, if the other nodes get the message, too */
     private int post(@Nullable Topic exact, List<Topic> matching, @Nullable ClientSession relayed, Message message) {
         RelayQueue others = relayed == null ? null : relay;
         lock.lock();
-        int receivers = exact == null ? 0 : exact.post(message);
+        int receivers = exact == null ? 0 : topics(exact.kind()).post(exact, message, queuesByNumber);
         for (Topic pattern : matching) {
-            receivers += pattern.post(message);
+            receivers += patterns.post(pattern, message, queuesByNumber);
         }
         RelayQueue.Wake wake = others == null ? RelayQueue.Wake.NOT : others.add(message);
         DeliveryQueue asleep = backlog.takeAsleep();
@@ -268,6 +275,10 @@ public final class PubSub {
 
     /** Suspends a client that has published a message while the backlog of undelivered messages is too long. */
     void slowDown(ClientSession publisher) {
+        // Without the lock, the result is at least as recent as the publisher's own message.
+        if (!backlog.isLong()) {
+            return;
+        }
         lock.lock();
         boolean waits = backlog.isLong();
         if (waits) {
@@ -282,12 +293,19 @@ public final class PubSub {
      * Only one thread may call this.
      */
     public String eventInterest() {
-        return events.text();
+        if (eventInterestChanged.getAndSet(false)) {
+            StringBuilder text = new StringBuilder();
+            lock.lock();
+            boolean fits = channels.appendEventInterest(text) && patterns.appendEventInterest(text);
+            lock.unlock();
+            eventInterest = fits ? text.toString() : EventInterest.ALL;
+        }
+        return eventInterest;
     }
 
-    /** Sets the listener for changes of {@link #eventInterest}. Any thread calls it. */
+    /** Sets the listener for the first change after each call of {@link #eventInterest}. Any thread calls it. */
     public void onEventInterest(Runnable told) {
-        events.onChange(told);
+        onEventInterest = told;
     }
 
     // ---- reports, from any thread ----
@@ -297,20 +315,31 @@ public final class PubSub {
         return topics(kind).size();
     }
 
-    /** How many clients are subscribed to a name. */
-    int subscribers(TopicKind kind, ChannelName name) {
-        Topic topic = topics(kind).get(name);
-        return topic == null ? 0 : topic.subscribers();
+    /** How many clients are subscribed to a topic. */
+    int subscribers(Topic topic) {
+        lock.lock();
+        int subscribers = topics(topic.kind()).subscribers(topic.name());
+        lock.unlock();
+        return subscribers;
     }
 
-    /** The names that match a pattern and have subscribers. Null stands for all names. */
-    List<ChannelName> names(TopicKind kind, @Nullable Glob pattern) {
-        List<ChannelName> names = new ArrayList<>();
-        for (ChannelName name : topics(kind).keySet()) {
-            if (pattern == null || pattern.matches(name.bytes(), name.bytes().length)) {
-                names.add(name);
+    /** Visits the names that match a pattern and have subscribers, and returns their number. Null stands for all names. */
+    int forEachName(TopicKind kind, @Nullable Glob pattern, Consumer<byte[]> visitor) {
+        List<Name> names = new ArrayList<>();
+        int visited = 0;
+        int cursor = 0;
+        do {
+            lock.lock();
+            cursor = topics(kind).scan(cursor, names);
+            lock.unlock();
+            for (Name name : names) {
+                if (pattern == null || pattern.matches(name.bytes(), name.bytes().length)) {
+                    visitor.accept(name.bytes());
+                    visited++;
+                }
             }
-        }
-        return names;
+            names.clear();
+        } while (cursor != 0);
+        return visited;
     }
 }

@@ -16,7 +16,9 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
-import java.util.ArrayList;
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.roster.Name;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -81,20 +83,29 @@ public final class PubSubCommands {
 
     private void subscribe(NodeCall call, TopicKind kind) {
         PubSub pubsub = channels.of(call.session());
+        // A client that reconnects must not fill the limit faster than its old subscriptions end.
+        pubsub.queue(call.session().channel().eventLoop()).departures().end(call.argc());
         long unused = 0;
         for (int i = 1; i < call.argc(); i++) {
             unused += PubSub.cost(call.request().length(i));
         }
+        requireRoomForNames(call);
         HeapRoom.take(pubsub.share(), unused);
+        Subscriber subscriber = Subscriber.of(call.session(), pubsub);
+        BitSet added = new BitSet();
         try {
-            List<ChannelName> names = names(call);
-            Subscriber subscriber = Subscriber.of(call.session(), pubsub);
-            for (ChannelName name : names) {
-                if (subscriber.subscribe(kind, name)) {
-                    unused -= PubSub.cost(name.bytes().length);
+            for (int i = 1; i < call.argc(); i++) {
+                Topic topic = topic(call, pubsub, kind, i);
+                if (subscriber.subscribe(topic)) {
+                    added.set(i);
+                    unused -= PubSub.cost(call.request().length(i));
                 }
-                answer(call, subscriber, kind, kind.subscribeWord(), name);
+                answer(call, subscriber, kind, kind.subscribeWord(), topic.name());
             }
+        } catch (MemoryExhaustedException full) {
+            added.stream().forEach(i -> subscriber.unsubscribe(topic(call, pubsub, kind, i)));
+            subscriber.forgetIfEmpty();
+            throw full;
         } finally {
             pubsub.share().give(unused);
         }
@@ -108,27 +119,44 @@ public final class PubSubCommands {
     }
 
     private void unsubscribe(NodeCall call, TopicKind kind) {
-        Subscriber subscriber = Subscriber.of(call.session(), channels.of(call.session()));
-        List<ChannelName> names = call.argc() > 1 ? names(call) : new ArrayList<>(subscriber.of(kind).keySet());
-        for (ChannelName name : names) {
-            subscriber.unsubscribe(kind, name);
-            answer(call, subscriber, kind, kind.unsubscribeWord(), name);
-        }
-        if (names.isEmpty()) {
+        requireRoomForNames(call);
+        PubSub pubsub = channels.of(call.session());
+        Subscriber subscriber = Subscriber.of(call.session(), pubsub);
+        if (call.argc() > 1) {
+            for (int i = 1; i < call.argc(); i++) {
+                unsubscribe(call, subscriber, topic(call, pubsub, kind, i));
+            }
+        } else if (subscriber.oldest(kind) == null) {
             answer(call, subscriber, kind, kind.unsubscribeWord(), null);
+        } else {
+            for (Topic topic = subscriber.oldest(kind); topic != null; topic = subscriber.oldest(kind)) {
+                unsubscribe(call, subscriber, topic);
+            }
         }
         subscriber.forgetIfEmpty();
     }
 
-    private static List<ChannelName> names(NodeCall call) {
-        List<ChannelName> names = new ArrayList<>(call.argc() - 1);
-        for (int i = 1; i < call.argc(); i++) {
-            names.add(new ChannelName(HeapRoom.copy(call.request(), i)));
-        }
-        return names;
+    private static void unsubscribe(NodeCall call, Subscriber subscriber, Topic topic) {
+        subscriber.unsubscribe(topic);
+        answer(call, subscriber, topic.kind(), topic.kind().unsubscribeWord(), topic.name());
     }
 
-    private static void answer(NodeCall call, Subscriber subscriber, TopicKind kind, String word, @Nullable ChannelName name) {
+    /** The names are copied one at a time. If the longest one cannot be, the command is refused before its first change. */
+    private static void requireRoomForNames(NodeCall call) {
+        int longest = 0;
+        for (int i = 1; i < call.argc(); i++) {
+            if (call.request().length(i) > call.request().length(longest)) {
+                longest = i;
+            }
+        }
+        HeapRoom.copy(call.request(), longest);
+    }
+
+    private static Topic topic(NodeCall call, PubSub pubsub, TopicKind kind, int argument) {
+        return pubsub.topic(kind, call.request().toBytes(argument));
+    }
+
+    private static void answer(NodeCall call, Subscriber subscriber, TopicKind kind, String word, @Nullable Name name) {
         subscriber.answer(
                 call.reply(), PushText.answer(word, name, subscriber.count(kind), call.session().resp3()));
     }

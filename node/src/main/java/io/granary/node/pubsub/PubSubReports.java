@@ -72,18 +72,17 @@ public final class PubSubReports {
             throw Errors.subcommandSyntax(call.request());
         }
         Glob pattern = call.argc() == 3 ? new Glob(call.request().toBytes(2), false) : null;
-        List<ChannelName> names = channels.of(call.session()).names(kind, pattern);
-        call.reply().array(names.size());
-        names.forEach(name -> call.reply().bulk(name.bytes()));
+        long mark = call.reply().buffer().mark();
+        call.reply().arrayBefore(mark, channels.of(call.session()).forEachName(kind, pattern, call.reply()::bulk));
     }
 
     private void counts(NodeCall call, TopicKind kind) {
         PubSub pubsub = channels.of(call.session());
         call.reply().array(2L * (call.argc() - 2));
         for (int i = 2; i < call.argc(); i++) {
-            ChannelName name = new ChannelName(call.request().toBytes(i));
-            call.reply().bulk(name.bytes());
-            call.reply().integer(pubsub.subscribers(kind, name));
+            byte[] name = call.request().toBytes(i);
+            call.reply().bulk(name);
+            call.reply().integer(pubsub.subscribers(pubsub.topic(kind, name)));
         }
     }
 }

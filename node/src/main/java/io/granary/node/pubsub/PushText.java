@@ -1,5 +1,6 @@
 package io.granary.node.pubsub;
 
+import io.granary.slots.roster.Name;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -17,7 +18,7 @@ final class PushText {
     private PushText() {}
 
     /** The reply to a subscription command for one name. The name is null if there was no subscription to end. */
-    static ByteBuf answer(String word, @Nullable ChannelName name, int subscriptions, boolean resp3) {
+    static ByteBuf answer(String word, @Nullable Name name, int subscriptions, boolean resp3) {
         int length = name == null ? 0 : name.bytes().length;
         ByteBuf out = Unpooled.buffer(FRAME_BYTES + length);
         begin(out, 3, word, resp3);
@@ -30,9 +31,9 @@ final class PushText {
         return out;
     }
 
-    /** Encodes the messages {@code from} to {@code to - 1} of a batch. All of them have copied texts and the same receivers. */
+    /** Encodes the messages {@code from} to {@code to - 1} of a batch. All of them have copied texts and the same topic. */
     static ByteBuf messages(ByteBufAllocator allocator, MessageBatch batch, int from, int to, boolean resp3) {
-        Topic topic = batch.receivers(from).topic();
+        Topic topic = batch.topic(from);
         int bytes = 0;
         for (int i = from; i < to; i++) {
             bytes += headBytes(topic, batch.message(i)) + batch.message(i).length();

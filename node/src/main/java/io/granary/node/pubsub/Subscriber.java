@@ -1,18 +1,21 @@
 package io.granary.node.pubsub;
 
+import static io.granary.slots.roster.TableMemory.NONE;
+
 import io.granary.node.acl.AllowedChannels;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
 import io.granary.node.client.Subscriptions;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client with subscriptions, and the pushes that wait for the end of its current command. If a client's own command causes a
@@ -20,18 +23,22 @@ import java.util.stream.Stream;
  */
 final class Subscriber implements Subscriptions {
 
+    /** A command without keys has a limited number of arguments. */
+    private static final int NAMES_PER_REQUEST = 1000;
+
     private final ClientSession session;
     private final PubSub pubsub;
     private final DeliveryQueue queue;
-    private final Map<ChannelName, Subscription> channels = new HashMap<>(2);
-    private final Map<ChannelName, Subscription> patterns = new HashMap<>(2);
-    private final Map<ChannelName, Subscription> shardChannels = new HashMap<>(2);
+    private final LoopSubscribers.OfClient subscriptions;
     private final List<ByteBuf> kept = new ArrayList<>(0);
+    /** Whether the connection is closed. See {@link Departures}. */
+    private boolean gone;
 
     private Subscriber(ClientSession session, PubSub pubsub) {
         this.session = session;
         this.pubsub = pubsub;
         queue = pubsub.queue(session.channel().eventLoop());
+        subscriptions = queue.subscribers().new OfClient();
     }
 
     /** Returns the subscriptions of a client, which may be empty so far. On the client's event loop. */
@@ -52,34 +59,26 @@ final class Subscriber implements Subscriptions {
         return queue;
     }
 
-    Map<ChannelName, Subscription> of(TopicKind kind) {
-        return switch (kind) {
-            case CHANNEL -> channels;
-            case PATTERN -> patterns;
-            case SHARD_CHANNEL -> shardChannels;
-        };
-    }
-
     @Override
     public int channels() {
-        return channels.size();
+        return subscriptions.count(TopicKind.CHANNEL);
     }
 
     @Override
     public int patterns() {
-        return patterns.size();
+        return subscriptions.count(TopicKind.PATTERN);
     }
 
     @Override
     public int shardChannels() {
-        return shardChannels.size();
+        return subscriptions.count(TopicKind.SHARD_CHANNEL);
     }
 
     @Override
     public boolean allowedBy(AllowedChannels allowed) {
-        return patterns.keySet().stream().allMatch(pattern -> allowed.hasPattern(pattern.bytes()))
-                && Stream.concat(channels.keySet().stream(), shardChannels.keySet().stream())
-                        .allMatch(channel -> allowed.hasChannel(channel.bytes()));
+        return subscriptions.names(TopicKind.PATTERN).allMatch(allowed::hasPattern)
+                && subscriptions.names(TopicKind.CHANNEL).allMatch(allowed::hasChannel)
+                && subscriptions.names(TopicKind.SHARD_CHANNEL).allMatch(allowed::hasChannel);
     }
 
     /** The number in replies to subscription commands. Channels and patterns are counted together, shard channels separately. */
@@ -87,30 +86,72 @@ final class Subscriber implements Subscriptions {
         return kind == TopicKind.SHARD_CHANNEL ? shardChannels() : channels() + patterns();
     }
 
-    /** Returns false if the client already has this subscription. */
-    boolean subscribe(TopicKind kind, ChannelName name) {
-        if (of(kind).containsKey(name)) {
+    /** The topic of the oldest subscription of a kind, or null. */
+    @Nullable Topic oldest(TopicKind kind) {
+        long first = subscriptions.first(kind);
+        return first == NONE ? null : queue.subscribers().topic(kind, first);
+    }
+
+    /**
+     * Begins a subscription whose {@link PubSub#cost} the caller has taken. Returns false if the client already has it. If
+     * there is no memory, it throws and changes nothing.
+     */
+    boolean subscribe(Topic topic) {
+        if (subscriptions.find(topic) != NONE) {
             return false;
         }
-        of(kind).put(name, pubsub.subscribe(kind, name, this));
+        pubsub.join(topic, this);
+        try {
+            subscriptions.add(topic, this);
+        } catch (MemoryExhaustedException full) {
+            pubsub.leave(topic, queue, queue.subscribers().of(topic).isEmpty(), false);
+            throw full;
+        }
+        pubsub.arriving().subscribed();
         return true;
     }
 
-    void unsubscribe(TopicKind kind, ChannelName name) {
-        Subscription subscription = of(kind).get(name);
-        if (subscription != null) {
-            pubsub.unsubscribe(subscription, this);
-            of(kind).remove(name);
+    void unsubscribe(Topic topic) {
+        long subscription = subscriptions.find(topic);
+        if (subscription != NONE) {
+            unsubscribe(topic, subscription, this);
         }
     }
 
+    /**
+     * Ends a subscription. The client still gets all earlier messages.
+     *
+     * @param caller the client whose command does this, or null
+     */
+    private void unsubscribe(Topic topic, long subscription, @Nullable Subscriber caller) {
+        pubsub.leave(topic, queue, queue.subscribers().isAlone(topic.kind(), subscription), !gone);
+        if (!gone) {
+            queue.deliver(caller);
+        }
+        subscriptions.remove(topic, subscription);
+        pubsub.share().give(PubSub.cost(topic.name().bytes().length));
+    }
+
+    /** Ends any one subscription without an answer. Returns false if there was none. */
+    boolean dropOne() {
+        for (TopicKind kind : TopicKind.values()) {
+            Topic topic = oldest(kind);
+            if (topic != null) {
+                unsubscribe(topic, subscriptions.first(kind), this);
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Ends a subscription to a shard channel that this node no longer serves, and notifies the client. */
-    void lose(Subscription subscription) {
-        ChannelName name = subscription.group().topic().name();
-        pubsub.unsubscribe(subscription, null);
-        shardChannels.remove(name);
-        ByteBuf push = PushText.answer(
-                TopicKind.SHARD_CHANNEL.unsubscribeWord(), name, shardChannels(), session.resp3());
+    void lose(long subscription) {
+        Topic topic = queue.subscribers().topic(TopicKind.SHARD_CHANNEL, subscription);
+        unsubscribe(topic, subscription, null);
+        if (gone) {
+            return;
+        }
+        ByteBuf push = PushText.answer(topic.kind().unsubscribeWord(), topic.name(), shardChannels(), session.resp3());
         queue.write(session, push);
         push.release();
         forgetIfEmpty();
@@ -168,22 +209,17 @@ final class Subscriber implements Subscriptions {
     public List<byte[]> requests() {
         List<byte[]> requests = new ArrayList<>();
         for (TopicKind kind : TopicKind.values()) {
-            if (!of(kind).isEmpty()) {
-                byte[] command = kind.subscribeWord().getBytes(StandardCharsets.US_ASCII);
-                requests.add(RequestEncoder.encode(
-                        Stream.concat(Stream.of(command), of(kind).keySet().stream().map(ChannelName::bytes)).toArray(byte[][]::new)));
-            }
+            byte[] command = kind.subscribeWord().getBytes(StandardCharsets.US_ASCII);
+            subscriptions.names(kind).gather(Gatherers.windowFixed(NAMES_PER_REQUEST)).forEach(names ->
+                    requests.add(RequestEncoder.encode(Stream.concat(Stream.of(command), names.stream()).toArray(byte[][]::new))));
         }
         return requests;
     }
 
     @Override
     public void end(ReplyWriter reply) {
-        for (TopicKind kind : TopicKind.values()) {
-            for (Subscription subscription : of(kind).values()) {
-                pubsub.unsubscribe(subscription, this);
-            }
-            of(kind).clear();
+        while (count() > 0) {
+            dropOne();
         }
         writeKept(reply);
         forgetIfEmpty();
@@ -191,10 +227,8 @@ final class Subscriber implements Subscriptions {
 
     @Override
     public void gone() {
-        for (TopicKind kind : TopicKind.values()) {
-            of(kind).values().forEach(pubsub::leave);
-            of(kind).clear();
-        }
+        gone = true;
+        queue.departures().add(this);
         kept.forEach(ByteBuf::release);
         kept.clear();
     }

@@ -1,76 +1,22 @@
 package io.granary.node.transaction;
 
-import io.granary.slots.command.HeapRoom;
-import io.granary.slots.keyspace.HeapShare;
-import io.granary.slots.keyspace.KeyState;
-import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.Watcher;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The transaction of one client: the commands since MULTI and the watched keys. Only the client's event loop uses it, except
- * for {@link WatchedKey#touched}. Other threads call that method while they hold the lock of the changed slot.
- */
+/** The transaction of one client: the commands since MULTI and the watched keys. Only the client's event loop changes it. */
 public final class Transaction {
 
-    /** What a watched key takes on the heap beside two copies of its name, about, in bytes. */
-    private static final int WATCHED_KEY_BYTES = 384;
-
     private final CommandQueue queue = new CommandQueue();
-    private final Map<Name, WatchedKey> watched = new LinkedHashMap<>();
     private final List<StripeLock> kept = new ArrayList<>();
     private int database;
     private boolean open;
     private boolean broken;
     private boolean running;
     private volatile boolean spoiled;
-
-    /** The name of a key and its database. */
-    private record Name(int database, ByteBuffer key) {}
-
-    /**
-     * A watched key. If the key had already expired when WATCH ran, but was not deleted yet, the client sees it as missing.
-     * Then its deletion is no change, and neither is another expired key in its place (SWAPDB).
-     */
-    public final class WatchedKey implements Watcher {
-
-        private final int database;
-        private final int slot;
-        private final byte[] key;
-        private boolean expired;
-        /** Whether the client no longer watches the key. Changes may still be reported for a moment. */
-        private volatile boolean forgotten;
-
-        WatchedKey(int database, int slot, byte[] key) {
-            this.database = database;
-            this.slot = slot;
-            this.key = key;
-        }
-
-        public int slot() {
-            return slot;
-        }
-
-        @Override
-        public boolean touched(KeyState before, KeyState after) {
-            if (after != KeyState.LIVE && (expired || before == KeyState.ABSENT)) {
-                expired = after == KeyState.EXPIRED;
-                return true;
-            }
-            if (!forgotten) {
-                spoiled = true;
-            }
-            return false;
-        }
-    }
+    private volatile @Nullable Watcher watcher;
 
     /** Between MULTI and EXEC or DISCARD. */
     public boolean open() {
@@ -141,65 +87,26 @@ public final class Transaction {
 
     // ---- watched keys ----
 
-    public Collection<WatchedKey> watched() {
-        return watched.values();
+    /** The watched keys; null before the first WATCH. */
+    public @Nullable Watcher watcher() {
+        return watcher;
     }
 
-    public int watchedCount() {
-        return watched.size();
-    }
-
-    /** Watches a key; the lock of its slot is held. */
-    public void watch(SlotStore store, byte[] key, long nowMs, HeapShare share) {
-        Name name = new Name(store.database(), ByteBuffer.wrap(key));
-        if (watched.containsKey(name)) {
-            return;
-        }
-        HeapRoom.take(share, cost(key));
-        WatchedKey added = new WatchedKey(store.database(), store.slot(), key);
-        added.expired = KeyState.of(store, key, nowMs) == KeyState.EXPIRED;
-        store.clients().watch(key, added);
-        watched.put(name, added);
-    }
-
-    private static long cost(byte[] key) {
-        return WATCHED_KEY_BYTES + 2L * key.length;
-    }
-
-    /** Whether a watched key has expired since WATCH but was not deleted yet. The locks of all watched keys are held. */
-    public boolean watchedKeyExpired(Keyspace keyspace, long nowMs) {
-        for (WatchedKey each : watched.values()) {
-            SlotStore store = keyspace.store(each.database, each.slot);
-            if (!each.expired && KeyState.of(store, each.key, nowMs) == KeyState.EXPIRED) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Ends the watch of all keys and forgets whether any of them has changed. Takes their locks.
-     *
-     * @param whenFree runs a short task that takes a lock: at once, or after the busy script that holds the lock has ended
-     */
-    public void unwatch(Keyspace keyspace, HeapShare share, Consumer<Runnable> whenFree) {
-        for (WatchedKey each : watched.values()) {
-            each.forgotten = true;
-            whenFree.accept(() -> remove(each, keyspace));
-            share.give(cost(each.key));
-        }
-        watched.clear();
+    /** Replaces the watched keys, and forgets whether any of the old ones has changed. */
+    public void watcher(@Nullable Watcher keys) {
+        watcher = keys;
         spoiled = false;
     }
 
-    private static void remove(WatchedKey watched, Keyspace keyspace) {
-        StripeLock lock = keyspace.lock(watched.slot);
-        lock.lock();
-        try {
-            keyspace.store(watched.database, watched.slot).clients().unwatch(watched.key, watched);
-        } finally {
-            lock.unlock();
-        }
+    public int watchedCount() {
+        Watcher keys = watcher;
+        return keys == null ? 0 : keys.size();
+    }
+
+    /** Whether a watched key has expired since WATCH but was not deleted yet. The locks of all watched keys are held. */
+    public boolean watchedKeyExpired(long nowMs) {
+        Watcher keys = watcher;
+        return keys != null && keys.hasExpiredKey(nowMs);
     }
 
     /** Lets EXEC run nothing, as if a watched key had changed. */
@@ -209,6 +116,7 @@ public final class Transaction {
 
     /** Whether a watched key has changed. */
     public boolean spoiled() {
-        return spoiled;
+        Watcher keys = watcher;
+        return spoiled || (keys != null && keys.isSpoiled());
     }
 }

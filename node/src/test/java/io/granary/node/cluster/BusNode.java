@@ -18,6 +18,9 @@ import io.granary.node.pubsub.PubSub;
 import io.granary.node.system.Clock;
 import io.granary.node.tls.NodeTls;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.slots.memory.MemoryOptions;
+import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.roster.TableMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,6 +35,7 @@ final class BusNode implements AutoCloseable {
     private static final int UNUSED_PORT = 1;
 
     private final int busPort;
+    private final NativeMemory memory = NativeMemory.reserve(0, MemoryOptions.TEST);
     private final GossipDriver driver;
     final AtomicReference<Throwable> broken = new AtomicReference<>();
 
@@ -55,7 +59,7 @@ final class BusNode implements AutoCloseable {
                 _ -> { },
                 new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), NodeLog.silent()),
                 broken::set,
-                new PubSub(),
+                new PubSub(new TableMemory(memory, 1, 2)),
                 NodeLog.silent(), TestFaults.threads());
     }
 
@@ -100,5 +104,6 @@ final class BusNode implements AutoCloseable {
     @Override
     public void close() {
         driver.stop();
+        memory.close();
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.Main;
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.kit.Connection;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +43,15 @@ final class SmallHeapNode implements AutoCloseable {
 
     Connection connect() {
         return Connection.raw(port);
+    }
+
+    /** Collects the garbage, and counts the objects that are left. */
+    long liveObjects() throws IOException {
+        Process jcmd = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                Long.toString(process.pid()), "GC.class_histogram").redirectErrorStream(true).start();
+        try (BufferedReader histogram = jcmd.inputReader()) {
+            return Long.parseLong(histogram.readAllAsString().replaceFirst("(?s).*\nTotal +(\\d+).*", "$1"));
+        }
     }
 
     @Override

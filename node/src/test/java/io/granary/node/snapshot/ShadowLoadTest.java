@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
-import io.granary.slots.keyspace.KeyState;
+import io.granary.slots.keyspace.Watcher;
 import io.granary.slots.tier.Tier;
 import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -170,20 +169,18 @@ class ShadowLoadTest {
         try (Data source = new Data(false); Data data = new Data(false)) {
             source.put(1, "new", "1", Data.NO_EXPIRY);
             data.put(0, "old", "1", Data.NO_EXPIRY);
-            List<String> heard = new ArrayList<>();
-            watch(data, 0, "old", heard);
-            watch(data, 1, "new", heard);
-            watch(data, 0, "neither", heard);
+            List<Watcher> watchers = List.of(watch(data, 0, "old"), watch(data, 1, "new"), watch(data, 0, "neither"));
             data.load(source.rdb());
-            assertThat(heard).containsExactlyInAnyOrder("old LIVE ABSENT", "new ABSENT LIVE");
-            data.put(0, "old", "2", Data.NO_EXPIRY);
-            assertThat(heard).as("it watches on").hasSize(3);
+            assertThat(watchers).map(Watcher::isSpoiled).containsExactly(true, true, false);
+            data.put(0, "neither", "2", Data.NO_EXPIRY);
+            assertThat(watchers.getLast().isSpoiled()).as("it watches on").isTrue();
         }
     }
 
-    private static void watch(Data data, int database, String key, List<String> heard) {
-        data.keyspace.store(database, 0).clients().watch(key.getBytes(),
-                (KeyState before, KeyState after) -> heard.add(key + " " + before + " " + after));
+    private static Watcher watch(Data data, int database, String key) {
+        Watcher watcher = new Watcher(data.keyspace);
+        watcher.watch(data.keyspace.store(database, 0), key.getBytes(StandardCharsets.US_ASCII), 0);
+        return watcher;
     }
 
     /** A running snapshot continues with the data of the moment at which it began. */

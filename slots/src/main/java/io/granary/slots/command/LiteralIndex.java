@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class LiteralIndex<T> {
 
     /** A piece is a number: its bytes, and its length in the highest byte. */
-    private static final int PIECE_BYTES_MAX = Long.BYTES - 1;
+    public static final int PIECE_BYTES_MAX = Long.BYTES - 1;
     private static final int LENGTH_SHIFT = PIECE_BYTES_MAX * Byte.SIZE;
     private static final long EMPTY_PIECE = 0;
 
@@ -41,7 +42,7 @@ public final class LiteralIndex<T> {
 
     /** Adds an item that is not in the index. */
     public synchronized void add(T item, List<byte[]> literals) {
-        long piece = rarestPiece(literals);
+        long piece = rarestPiece(literals, each -> filedUnder(each).size());
         pieces.put(item, piece);
         byPiece.put(piece, Stream.concat(filedUnder(piece).stream(), Stream.of(item)).toList());
         count(piece, 1);
@@ -57,31 +58,36 @@ public final class LiteralIndex<T> {
     }
 
     private void count(long piece, int more) {
-        int length = (int) (piece >>> LENGTH_SHIFT);
+        int length = length(piece);
         counts[length] += more;
         lengths = counts[length] > 0 ? lengths | 1 << length : lengths & ~(1 << length);
         size = pieces.size();
         all = null;
     }
 
-    /** Of several, it takes the last one, because names tend to differ at their ends. */
-    private long rarestPiece(List<byte[]> literals) {
+    /** The piece with the fewest items. Of several, it takes the last one, because names tend to differ at their ends. */
+    public static long rarestPiece(List<byte[]> literals, LongToIntFunction items) {
         long rarest = EMPTY_PIECE;
         int fewest = Integer.MAX_VALUE;
         for (byte[] literal : literals.reversed()) {
             int length = Math.min(literal.length, PIECE_BYTES_MAX);
             for (int at = literal.length - length; at >= 0 && length > 0 && fewest > 0; at--) {
                 long piece = piece(literal, at, length);
-                if (filedUnder(piece).size() < fewest) {
+                int count = items.applyAsInt(piece);
+                if (count < fewest) {
                     rarest = piece;
-                    fewest = filedUnder(piece).size();
+                    fewest = count;
                 }
             }
         }
         return rarest;
     }
 
-    private static long piece(byte[] bytes, int at, int length) {
+    public static int length(long piece) {
+        return (int) (piece >>> LENGTH_SHIFT);
+    }
+
+    public static long piece(byte[] bytes, int at, int length) {
         long piece = 0;
         for (int i = 0; i < length; i++) {
             piece = piece << Byte.SIZE | bytes[at + i] & 0xFF;

@@ -2,8 +2,11 @@ package io.granary.slots.keyspace;
 
 import static io.granary.slots.memory.Layouts.BYTE;
 
+import io.granary.slots.roster.Roster;
+import io.granary.slots.roster.TableMemory;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,21 +27,19 @@ public final class ClientsOfKeys {
 
     // -- clients that watch keys
 
-    /** Adds a client that learns of the changes of a key. */
-    public void watch(byte[] key, Watcher watcher) {
+    /** The roster to which a {@link Watcher} adds its keys. */
+    Roster watchers(TableMemory memory) {
         if (watched == null) {
-            watched = new WatchedKeys();
+            watched = new WatchedKeys(memory, new Roster(memory));
         }
-        watched.add(key, watcher);
+        return watched.roster();
     }
 
-    /** Removes a client that no longer watches a key. */
-    public void unwatch(byte[] key, Watcher watcher) {
-        if (watched != null) {
-            watched.remove(key, watcher);
-            if (watched.isEmpty()) {
-                watched = null;
-            }
+    /** Removes an entry from this roster. */
+    void unwatch(long entry) {
+        Objects.requireNonNull(watched).roster().remove(entry);
+        if (watched.isEmpty()) {
+            watched = null;
         }
     }
 

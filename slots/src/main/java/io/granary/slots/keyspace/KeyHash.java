@@ -4,6 +4,8 @@ import static io.granary.resp.Segments.getByte;
 import static io.granary.resp.Segments.getInt;
 import static io.granary.resp.Segments.getLong;
 
+import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.roster.TableMemory;
 import io.granary.slots.tree.FieldHash;
 import java.lang.foreign.MemorySegment;
 
@@ -49,6 +51,11 @@ public final class KeyHash implements FieldHash {
         this.secret1 = secret1;
         this.order = order;
         this.cursors = cursors;
+    }
+
+    /** Creates the memory for the tables of clients. Their hash has secrets that derive from these. */
+    TableMemory clientTables(NativeMemory memory) {
+        return new TableMemory(memory, fold(secret0, ODD_BITS_1), fold(secret1, ODD_BITS_0));
     }
 
     /** Marks the cursors that depend on this hash. */

@@ -4,6 +4,7 @@ import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.roster.TableMemory;
 import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.Trees;
 import java.lang.foreign.MemorySegment;
@@ -40,6 +41,7 @@ public final class Keyspace implements AutoCloseable {
     private static final int RANDOM_TRIES = 16;
     private final NativeMemory memory;
     private final KeyHash keyHash;
+    private final TableMemory clientTables;
     /** Which keys are a copy: see {@link #copyTo}; {@link #NO_COPY} for none. */
     private volatile int copy = NO_COPY;
     private final boolean clustered;
@@ -75,6 +77,7 @@ public final class Keyspace implements AutoCloseable {
         }
         this.memory = memory;
         this.keyHash = hash;
+        this.clientTables = hash.clientTables(memory);
         this.clustered = clustered;
         this.numbers = new DatabaseNumbers(databases, clustered);
         this.slotBits = clustered ? Integer.numberOfTrailingZeros(Slot.COUNT) : 0;
@@ -123,6 +126,11 @@ public final class Keyspace implements AutoCloseable {
     /** The part of the Java heap for the results of long commands. */
     public HeapShare heapShare() {
         return heapShare;
+    }
+
+    /** The memory of subscriptions and watched keys. It is in the region of the data, but not in {@link #usedMemory}. */
+    public TableMemory clientTables() {
+        return clientTables;
     }
 
     public int databases() {

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.EvictionPolicy;
-import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.Watcher;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -38,11 +37,10 @@ class SlotCallTest {
         };
     }
 
-    private AtomicInteger watch(String key) {
-        AtomicInteger touched = new AtomicInteger();
-        SlotStore store = server.keyspace().store(0, 0);
-        store.clients().watch(key.getBytes(StandardCharsets.US_ASCII), (_, _) -> touched.incrementAndGet() > 0);
-        return touched;
+    private Watcher watch(String key) {
+        Watcher watcher = new Watcher(server.keyspace());
+        watcher.watch(server.keyspace().store(0, 0), key.getBytes(StandardCharsets.US_ASCII), NOW_MS);
+        return watcher;
     }
 
     @Test
@@ -149,45 +147,46 @@ class SlotCallTest {
 
     @Test
     void watchersOfAKeyLearnOfItsChange() {
-        AtomicInteger touched = watch("a");
+        Watcher touched = watch("a");
         ask("SET b 1");
         ask("GET a");
         ask("DEL a");
         ask("EXPIRE a 10");
-        assertThat(touched).hasValue(0);
+        assertThat(touched.isSpoiled()).isFalse();
         ask("SET a 1");
-        assertThat(touched).hasValue(1);
+        assertThat(touched.isSpoiled()).isTrue();
+        touched = watch("a");
         ask("GET a");
         ask("PERSIST a");
         ask("GETEX a");
-        assertThat(touched).hasValue(1);
+        assertThat(touched.isSpoiled()).isFalse();
         ask("APPEND a 2");
-        assertThat(touched).hasValue(2);
+        assertThat(touched.isSpoiled()).isTrue();
     }
 
     @Test
     void watchersOfTheSourceOfARenameLearnOfIt() {
         ask("SET a 1");
-        AtomicInteger source = watch("a");
-        AtomicInteger target = watch("b");
+        Watcher source = watch("a");
+        Watcher target = watch("b");
         ask("RENAME a b");
-        assertThat(source).hasValue(1);
-        assertThat(target).hasValue(1);
+        assertThat(source.isSpoiled()).isTrue();
+        assertThat(target.isSpoiled()).isTrue();
     }
 
     @Test
     void watchersOfAKeyLearnOfItsExpiryAndOfAFlush() {
         ask("SET a 1 PX 1");
         ask("SET b 1");
-        AtomicInteger expired = watch("a");
-        AtomicInteger flushed = watch("b");
-        AtomicInteger missing = watch("c");
+        Watcher expired = watch("a");
+        Watcher flushed = watch("b");
+        Watcher missing = watch("c");
         server.advance(2);
         ask("GET a");
-        assertThat(expired).hasValue(1);
+        assertThat(expired.isSpoiled()).isTrue();
         ask("FLUSHALL");
-        assertThat(flushed).hasValue(1);
-        assertThat(missing).hasValue(0);
+        assertThat(flushed.isSpoiled()).isTrue();
+        assertThat(missing.isSpoiled()).isFalse();
     }
 
     @Test

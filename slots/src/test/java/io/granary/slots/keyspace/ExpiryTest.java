@@ -89,10 +89,10 @@ class ExpiryTest {
         try (Fixture fixture = new Fixture(false)) {
             fixture.put("watched", "x", 1);
             fixture.put("other", "x", 1);
-            List<String> told = new ArrayList<>();
-            fixture.only().clients().watch(Fixture.bytes("watched"), (_, _) -> told.add(fixture.get("watched")));
+            Watcher watcher = new Watcher(fixture.keyspace);
+            watcher.watch(fixture.only(), Fixture.bytes("watched"), 0);
             expire(fixture, 5);
-            assertThat(told).containsExactly((String) null);
+            assertThat(watcher.isSpoiled()).isTrue();
             assertThat(fixture.keyspace.size(0)).isZero();
         }
     }

@@ -2,12 +2,12 @@ package io.granary.slots.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class KeyspaceTest {
@@ -117,83 +117,71 @@ class KeyspaceTest {
         }
     }
 
+    private static Watcher watch(Fixture fixture, String key, long nowMs) {
+        Watcher watcher = new Watcher(fixture.keyspace);
+        assertThat(watcher.watch(fixture.only(), Fixture.bytes(key), nowMs)).isTrue();
+        return watcher;
+    }
+
+    private static void change(Fixture fixture, String key) {
+        fixture.hash(key);
+        fixture.only().changed(fixture.scratch, 1, key.length(), null);
+    }
+
     @Test
     void swappedDatabasesKeepTheirWatchersAndTellThem() {
         try (Fixture fixture = new Fixture(false, 2)) {
             fixture.put(1, "there", "x", -1);
-            List<String> told = new ArrayList<>();
-            fixture.only().clients().watch(Fixture.bytes("there"), (_, _) -> told.add("there"));
-            fixture.only().clients().watch(Fixture.bytes("nowhere"), (_, _) -> told.add("nowhere"));
+            Watcher there = watch(fixture, "there", 0);
+            Watcher nowhere = watch(fixture, "nowhere", 0);
             fixture.keyspace.swap(0, 1, 0);
-            assertThat(told).containsExactly("there");
+            assertThat(there.isSpoiled()).isTrue();
             assertThat(fixture.get("there")).isEqualTo("x");
             assertThat(fixture.only().database()).isZero();
-            fixture.only().changed(fixture.scratch, 1, 0, null);
             fixture.keyspace.flush(0);
-            assertThat(told).containsExactly("there", "there");
+            assertThat(nowhere.isSpoiled()).isFalse();
+            change(fixture, "nowhere");
+            assertThat(nowhere.isSpoiled()).isTrue();
         }
     }
 
     @Test
-    void watchersLearnWhatAKeyWasAndIs() {
+    void anExpiredKeyIsAMissingOneForItsWatchers() {
         try (Fixture fixture = new Fixture(false, 2)) {
             fixture.put(0, "stale", "x", 5);
             fixture.put(1, "appears", "x", 5);
             fixture.put(0, "goes", "x", -1);
-            List<String> told = new ArrayList<>();
-            for (String key : List.of("stale", "appears", "goes")) {
-                fixture.only().clients().watch(Fixture.bytes(key), (before, after) -> told.add(key + " " + before + " " + after));
-            }
+            List<Watcher> watchers = Stream.of("stale", "appears", "goes").map(key -> watch(fixture, key, 10)).toList();
             fixture.keyspace.swap(0, 1, 10);
-            assertThat(told).containsExactlyInAnyOrder("stale EXPIRED ABSENT", "appears ABSENT EXPIRED", "goes LIVE ABSENT");
-            told.clear();
+            assertThat(watchers).noneMatch(watcher -> watcher.hasExpiredKey(10));
             fixture.keyspace.flush(0);
-            assertThat(told).containsExactly("appears LIVE ABSENT");
+            assertThat(watchers).map(Watcher::isSpoiled).containsExactly(false, false, true);
         }
     }
 
     @Test
     void watchersAreToldUntilTheyLeave() {
         try (Fixture fixture = new Fixture(false)) {
-            List<String> told = new ArrayList<>();
-            Watcher first = (_, _) -> told.add("first");
-            Watcher second = (_, _) -> told.add("second");
-            SlotStore store = fixture.only();
-            byte[] key = Fixture.bytes("k");
-            store.clients().watch(key, first);
-            store.clients().watch(key, first);
-            store.clients().watch(key, second);
-            fixture.hash("k");
-            store.changed(fixture.scratch, 1, 1, null);
-            assertThat(told).containsExactly("first", "second");
-            store.clients().unwatch(key, first);
-            store.changed(fixture.scratch, 1, 1, null);
-            store.clients().unwatch(key, second);
-            store.changed(fixture.scratch, 1, 1, null);
-            store.clients().unwatch(key, second);
-            assertThat(told).containsExactly("first", "second", "second");
+            Watcher first = watch(fixture, "k", 0);
+            Watcher second = watch(fixture, "k", 0);
+            assertThat(first.watch(fixture.only(), Fixture.bytes("k"), 0)).isFalse();
+            first.watch(fixture.only(), Fixture.bytes("other"), 0);
+            assertThat(first.release(1)).isFalse();
+            change(fixture, "k");
+            assertThat(List.of(first, second)).map(Watcher::isSpoiled).containsExactly(false, true);
+            assertThat(first.release(1)).isTrue();
+            assertThat(second.release(1)).isTrue();
+            assertThat(fixture.keyspace.clientTables().usedBytes()).isZero();
         }
     }
 
     @Test
     void aWatcherThatHasLearntEnoughCostsLaterWritesNothing() {
         try (Fixture fixture = new Fixture(false)) {
-            SlotStore store = fixture.only();
-            List<Integer> told = new ArrayList<>();
-            int crowd = 4_000;
-            for (int i = 0; i < crowd; i++) {
-                int number = i;
-                store.clients().watch(Fixture.bytes("k"), (_, _) -> {
-                    told.add(number);
-                    return number == 7;
-                });
-            }
-            fixture.hash("k");
-            store.changed(fixture.scratch, 1, 1, null);
-            assertThat(told).hasSize(crowd).isSorted();
-            told.clear();
-            store.changed(fixture.scratch, 1, 1, null);
-            assertThat(told).containsExactly(7);
+            List<Watcher> crowd = Stream.generate(() -> watch(fixture, "k", 0)).limit(4_000).toList();
+            change(fixture, "k");
+            assertThat(crowd).allMatch(Watcher::isSpoiled);
+            assertThat(fixture.only().clients().watched()).isNull();
         }
     }
 

@@ -90,7 +90,7 @@ record ClusterDocument(
 
     private static Map<String, Long> memoryParts(Sample sample) {
         Map<String, Long> parts = new LinkedHashMap<>();
-        for (String part : List.of("data", "gaps", "flushed", "snapshot", "log", "moves", "clients", "runtime")) {
+        for (String part : List.of("data", "gaps", "flushed", "snapshot", "log", "moves", "tables", "clients", "runtime")) {
             parts.put(part, sample.count("mem_budget_" + part));
         }
         parts.put("limit", sample.count("memory_limit"));

@@ -1,0 +1,83 @@
+package io.granary.node.limits;
+
+import static io.granary.node.limits.Requests.each;
+import static io.granary.node.limits.Requests.reply;
+import static io.granary.node.limits.Requests.words;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A GC pause grows with the number of live objects. The JVM counts them while a client keeps many names in the node. */
+@Tag("system")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class LiveHeapTest {
+
+    private static final int NAMES = 15_000;
+
+    private SmallHeapNode node;
+    private Connection operator;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws IOException {
+        node = new SmallHeapNode(folder);
+        node.awaitStart();
+        operator = node.connect();
+    }
+
+    @AfterAll
+    void stop() {
+        operator.close();
+        node.close();
+    }
+
+    @AfterEach
+    void aClosedConnectionLeavesNothingBehind() {
+        await().until(() -> tableBytes() == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SUBSCRIBE, user:#", "SUBSCRIBE, __keyspace@0__:#", "PSUBSCRIBE, user:#:*", "SSUBSCRIBE, user:#", "WATCH, key:#",
+        "HIMPORT PREPARE set, field:#"})
+    void aNameIsNoObject(String command, String form) throws IOException {
+        try (Connection client = node.connect()) {
+            // The first use loads classes.
+            keep(client, command, form, NAMES / 10);
+            long before = node.liveObjects();
+            keep(client, command, form, NAMES);
+            assertThat(node.liveObjects() - before).isLessThan(NAMES / 5);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "WATCH"})
+    void theNamesCountTowardsTheMemoryLimit(String command) {
+        try (Connection client = node.connect()) {
+            keep(client, command, "#", NAMES / 2);
+            assertThat(tableBytes() / (NAMES / 2)).isBetween(100L, 300L);
+        }
+    }
+
+    private static void keep(Connection client, String command, String form, int names) {
+        reply(client, words(command, each(names, i -> form.replace("#", Integer.toString(i)))));
+        for (int i = 1; i < names && command.endsWith("SUBSCRIBE"); i++) {
+            client.frame();
+        }
+    }
+
+    private long tableBytes() {
+        return Long.parseLong(reply(operator, "INFO", "memory").text().replaceAll("(?s).*mem_budget_tables:(\\d+).*", "$1"));
+    }
+}
