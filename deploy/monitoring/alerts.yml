@@ -106,6 +106,13 @@ groups:
           summary: '{{ $labels.instance }} answers {{ $value | humanize }} requests per second with {{ $labels.err }}'
           description: The manual's page on troubleshooting explains the error.
 
+      - alert: LongGcPause
+        expr: granary_jvm_gc_recent_max_pause_seconds > 0.5
+        labels: {severity: warning}
+        annotations:
+          summary: 'A GC pause has stopped {{ $labels.instance }} for {{ $value | humanizeDuration }} in the last ten minutes'
+          description: Look for large scripts and searches with `SLOWLOG GET`. The manual's page on limits lists the causes of GC pauses.
+
       - alert: ClientsRefused
         expr: increase(redis_rejected_connections_total{job="granary"}[5m]) > 0
         labels: {severity: warning}

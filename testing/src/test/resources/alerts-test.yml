@@ -59,6 +59,17 @@ tests:
           - {labels: '{alertname="ProcessMemoryHigh", instance="short"}', value: 1}
           - {labels: '{alertname="MemoryNearlyFull", instance="data"}', value: 1}
 
+  - name: a long GC pause fires at once
+    interval: 1m
+    input_series:
+      - {series: 'granary_jvm_gc_recent_max_pause_seconds{job="granary", instance="a"}', values: 0.002 0.7}
+      - {series: 'granary_jvm_gc_recent_max_pause_seconds{job="granary", instance="well"}', values: 0.002 0.06}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="LongGcPause", instance="a"}', value: 1}
+
   - name: the rules on counters and ages
     interval: 1m
     input_series:

@@ -20,6 +20,7 @@ import io.granary.node.http.Liveness;
 import io.granary.node.http.MetricsPort;
 import io.granary.node.http.MetricsRoutes;
 import io.granary.node.http.Readiness;
+import io.granary.node.info.GcPauses;
 import io.granary.node.log.NodeLog;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
@@ -107,11 +108,12 @@ public final class Node implements Server {
                         server, this::loops, clients.registry(), clients.scripting()::write,
                         () -> clients.channels().of(server).clientCame(base.clock().unixMs()), base.faults()));
         PassedClients passed = new PassedClients(peers::view, configuration.number("cluster-node-timeout")::value, base.clock());
+        LatencyEvents latency = new LatencyEvents();
         Parts parts = new Parts(
                 base, storage, clients, peers, copies, moves, features,
                 new SlotStatsCommand(peers.cluster(), storage.keyspace(), () -> observability().slotStatistics()),
                 new StandaloneCommands(standalone, sessions, passed), new SlowLog(), new ObservedCalls(configuration),
-                new LatencyEvents());
+                latency, new GcPauses(configuration, latency, base.clock()));
         roles = Roles.of(parts, this::loops, () -> observability().problems());
         commands = new NodeCommands(parts, roles, this::observability, follower -> files().client(follower));
         BlockedRequests blocked = new BlockedRequests();
@@ -387,6 +389,11 @@ public final class Node implements Server {
         if (loops.haveEnded()) {
             storage.close();
         }
+    }
+
+    @Override
+    public long processedCommands() {
+        return observability.statistics().commands();
     }
 
     Keyspace keyspace() {

@@ -46,7 +46,7 @@ final class NodeProblems {
                 new ProcessProblems(
                         base.condition(), keyspace, Storage.limitMax(node.storage().memory()), node.clients().busyScripts(),
                         node.clients().registry(), base.configuration().number("maxmemory"), base.faults(), base.clock()),
-                new StalledLoops(loops, base.clock()),
+                new StalledLoops(loops, base.clock()), node.pauses(),
                 new FileProblems(
                         base.condition(), base.clock(), copies.persistence(), copies.appendOnlyFile(), cluster, copies.replicas(),
                         replication::refusesAllReads),

@@ -139,7 +139,7 @@ final class Observability {
                 new TlsSection(base.tls(), base.clock()),
                 SmallSections.lease(services.lease()),
                 node.moves().migrations().section(),
-                SmallSections.jvm());
+                SmallSections.jvm(node.pauses()));
     }
 
     private int clusterLinks() {

@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
+import io.granary.node.info.GcPauses;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.PeerPorts;
 import io.granary.node.replication.SyncRoom;
@@ -68,6 +69,10 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
         every(TRACKING_PERIOD_MS, "the keys that clients have read", node.clients().tracking()::tick);
         urgentWhile(node.clients().tracking()::isOverLimit);
         every(CONNECTIONS_PERIOD_MS, "MIGRATE's connections", node.moves().transfers()::closeIdle);
+        // The pauses of an embedded node belong to the program around it.
+        if (node.base().surroundings().memory() != null) {
+            every(GcPauses.PERIOD_MS, "GC pauses", node.pauses()::poll);
+        }
         if (node.base().facts().clustered()) {
             every(SlotMigrations.PERIOD_MS, "moves of slots", node.moves().migrations()::tick);
             urgentWhile(node.moves().migrations()::isUrgent);

@@ -40,6 +40,11 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
         return node.conclude(wish);
     }
 
+    @Override
+    public long processedCommands() {
+        return node.processedCommands();
+    }
+
     /** The stand-ins have nothing to finish. They end with the process. */
     @Override
     public void stop() {

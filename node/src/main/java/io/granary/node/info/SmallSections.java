@@ -106,7 +106,7 @@ public final class SmallSections {
     }
 
     /** The Java virtual machine: heap, collections, and what was allocated on the heap since the start. */
-    public static InfoSection jvm() {
+    public static InfoSection jvm(GcPauses pauses) {
         return new Section("Jvm", Shown.WITH_ALL, out -> {
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
             long collections = 0;
@@ -122,6 +122,7 @@ public final class SmallSections {
                     .field("jvm_heap_max", heap.getMax())
                     .field("jvm_gc_count", collections)
                     .field("jvm_gc_millis", millis)
+                    .field("jvm_gc_recent_max_pause_ms", pauses.longestMs())
                     .field("jvm_allocated_bytes", threads.getTotalThreadAllocatedBytes());
         });
     }

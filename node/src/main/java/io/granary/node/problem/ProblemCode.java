@@ -25,6 +25,8 @@ public enum ProblemCode {
     FILES_SCARCE("Raise the limit of open files to twice maxclients and 128 more; prlimit does so for a running node"),
     /** Its fact {@code keys} is the number of such keys. */
     DAMAGED_VALUE("Remove each such key with DEL or SET at its primary, and report the fault as SECURITY.md says"),
+    /** Its fact {@code pause-ms} is the longest recent pause. */
+    GC_PAUSE("Let scripts and searches keep fewer values, raise cluster-node-timeout, or start the node with JAVA_OPTS=-XX:+UseZGC"),
     INTERNAL_FAULT("Pass on the bug report in the node's log, as SECURITY.md says"),
 
     // ---- the cluster ----

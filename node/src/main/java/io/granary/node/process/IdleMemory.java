@@ -4,6 +4,7 @@ import io.granary.node.system.Machine;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryUsage;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +14,16 @@ import org.jspecify.annotations.Nullable;
  * node fills it only once in minutes, with garbage. In the same way, garbage of a past load remains in the old generation, and
  * the C library keeps what the compilers have freed.
  *
- * <p>The collector lets the old generation grow to its limit, which is a quarter of the machine. So a busy process collects it, too, but
- * later.
+ * <p>A full collection pauses all clients, so a node that serves some postpones it. It cannot do so for ever: the collector would let
+ * the garbage grow to a quarter of the machine, and would then pause the node for longer.
  */
 final class IdleMemory {
 
     /** A process is idle if it uses a smaller share of one core. An idle node uses 1 or 2 %. */
     private static final double IDLE_SHARE = 0.05;
+
+    /** A node can serve thousands of commands per second within that share. Monitoring alone stays below this rate. */
+    private static final long SERVING_COMMANDS_PER_SECOND = 100;
 
     /**
      * What an idle node may allocate until the next collection of the young generation. After it, the free pages are given back again. This
@@ -35,16 +39,21 @@ final class IdleMemory {
     private static final long GARBAGE_BYTES_UNDER_LOAD = 128 << 20;
 
     private final double idleCpuSeconds;
+    private final long servingCommands;
+    private final LongSupplier processedCommands;
     private final @Nullable MemoryPoolMXBean young = pool("Eden Space");
     private final @Nullable MemoryPoolMXBean old = pool("Tenured Gen");
     private @Nullable FreePages pages;
     private double cpuSeconds = Double.NEGATIVE_INFINITY;
+    private long commands;
 
     /** What was alive after the last collection in idle time. A collection during a large script says nothing about the time after it. */
     private long idleLiveBytes;
 
     /** @param periodMs the time between two calls of {@link #look} */
-    IdleMemory(long periodMs) {
+    IdleMemory(long periodMs, LongSupplier processedCommands) {
+        this.processedCommands = processedCommands;
+        servingCommands = periodMs * SERVING_COMMANDS_PER_SECOND / 1000;
         idleCpuSeconds = periodMs / 1000.0 * IDLE_SHARE;
     }
 
@@ -59,18 +68,20 @@ final class IdleMemory {
         Machine.CpuTime time = Machine.cpuTime();
         double before = cpuSeconds;
         cpuSeconds = time.userSeconds() + time.systemSeconds();
+        long commandsBefore = commands;
+        commands = processedCommands.getAsLong();
         if (cpuSeconds - before < idleCpuSeconds) {
-            giveBack();
+            giveBack(Math.abs(commands - commandsBefore) < servingCommands ? GARBAGE_BYTES : GARBAGE_BYTES_UNDER_LOAD);
         } else if (old != null && hasDoubled(old, old.getCollectionUsage().getUsed(), GARBAGE_BYTES_UNDER_LOAD)) {
             System.gc();
         }
     }
 
-    private void giveBack() {
+    private void giveBack(long garbageBytes) {
         if (pages == null) {
             pages = FreePages.ofThisSystem();
         }
-        if (old != null && hasDoubled(old, Math.min(idleLiveBytes, old.getCollectionUsage().getUsed()), GARBAGE_BYTES)) {
+        if (old != null && hasDoubled(old, Math.min(idleLiveBytes, old.getCollectionUsage().getUsed()), garbageBytes)) {
             System.gc();
             idleLiveBytes = old.getUsage().getUsed();
         }

@@ -17,6 +17,11 @@ public interface Server {
         start(() -> { });
     }
 
+    /** The number of commands since the start or CONFIG RESETSTAT. */
+    default long processedCommands() {
+        return 0;
+    }
+
     /** Prepares the shutdown and saves the data if that is wanted. Returns false if the server has to stay up. */
     boolean conclude(Shutdown.Wish wish);
 

@@ -221,6 +221,7 @@ final class ExportedNames {
         read(OWN_COUNTERS, "granary_", Kind.COUNTER);
         names.put("latest_fork_usec", new Name("redis_latest_fork_seconds", Kind.GAUGE, 1e-6));
         names.put("jvm_gc_millis", new Name("granary_jvm_gc_seconds_total", Kind.COUNTER, 1e-3));
+        names.put("jvm_gc_recent_max_pause_ms", new Name("granary_jvm_gc_recent_max_pause_seconds", Kind.GAUGE, 1e-3));
         names.put("write_lease_remaining_ms", new Name("granary_write_lease_remaining_seconds", Kind.GAUGE, 1e-3));
     }
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +69,14 @@ final class LiveHeapTest {
             keep(client, command, "#", NAMES / 2);
             assertThat(tableBytes() / (NAMES / 2)).isBetween(100L, 300L);
         }
+    }
+
+    @Test
+    void theOperatorSeesAFullCollection() throws IOException {
+        operator.configure("latency-monitor-threshold", "1");
+        node.liveObjects();
+        await().until(() -> operator.cli("LATENCY", "LATEST").contains("gc-pause"));
+        assertThat(reply(operator, "INFO", "jvm").text()).containsPattern("jvm_gc_recent_max_pause_ms:[1-9]");
     }
 
     private static void keep(Connection client, String command, String form, int names) {

@@ -6,10 +6,12 @@ import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Machine;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,12 +85,40 @@ class IdleMemoryTest {
         }
     }
 
+    /** The main class of a process that is idle by its CPU time. It fails if it collects its garbage at the wrong time. */
+    static final class LightLoad {
+
+        private LightLoad() { }
+
+        public static void main(String[] arguments) {
+            AtomicLong commands = new AtomicLong();
+            IdleMemory memory = new IdleMemory(TimeUnit.HOURS.toMillis(1), commands::get);
+            memory.look();
+            Main.fill(arguments[0]);
+            long before = fullCollections();
+            commands.addAndGet(1000 * TimeUnit.HOURS.toSeconds(1));
+            memory.look();
+            assertThat(fullCollections()).as("with clients").isEqualTo(before);
+            memory.look();
+            assertThat(fullCollections()).as("without clients").isEqualTo(before + 1);
+        }
+
+        private static long fullCollections() {
+            return ManagementFactory.getGarbageCollectorMXBeans().stream().filter(bean -> bean.getName().equals("MarkSweepCompact"))
+                    .findFirst().orElseThrow().getCollectionCount();
+        }
+    }
+
     private static void awaitLessMemory(String generation, int megabytes) throws IOException, InterruptedException {
+        run(Main.class, generation, megabytes);
+    }
+
+    private static void run(Class<?> main, String generation, int megabytes) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(ProcessHandle.current().info().command().orElseThrow(),
                 "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms40m", "-Xmn32m", "-Xmx256m",
                 "-XX:MinHeapFreeRatio=10", "-XX:MaxHeapFreeRatio=30", "-XX:-ShrinkHeapInSteps",
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-                Main.class.getName(), generation, Integer.toString(megabytes)).redirectErrorStream(true).start();
+                main.getName(), generation, Integer.toString(megabytes)).redirectErrorStream(true).start();
         try {
             if (process.waitFor(40, TimeUnit.SECONDS)) {
                 assertThat(process.exitValue()).as(() -> read(process)).isZero();
@@ -117,6 +147,11 @@ class IdleMemoryTest {
     @Test
     void anIdleProcessGivesBackTheFreePagesOfTheYoungGeneration() throws IOException, InterruptedException {
         awaitLessMemory("young", 15);
+    }
+
+    @Test
+    void aLightlyLoadedProcessPostponesTheFullCollectionUntilItsClientsRest() throws IOException, InterruptedException {
+        run(LightLoad.class, "old", 0);
     }
 
     @Test
