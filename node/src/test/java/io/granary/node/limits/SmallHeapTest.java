@@ -94,6 +94,9 @@ final class SmallHeapTest {
                 assertThat(error(late, "EVAL", script, "0", "1000")).isEmpty();
                 assertThat(error(late, words("FT.AGGREGATE full * LOAD 1 f GROUPBY 1 @f"))).contains("OOM", "memory-limit");
                 assertThat(error(late, words("FT.SEARCH full * NOCONTENT"))).isEmpty();
+                for (String command : List.of("SUBSCRIBE", "WATCH")) {
+                    assertThat(andReset(late, error(late, words(command, each(5000, i -> "n" + i))))).contains("OOM", "memory-limit");
+                }
             } finally {
                 client.configure("memory-limit", "0");
                 reply(client, words("FT.DROPINDEX full DD"));
