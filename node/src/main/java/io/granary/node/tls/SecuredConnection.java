@@ -2,6 +2,7 @@ package io.granary.node.tls;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.util.function.Consumer;
@@ -41,6 +42,8 @@ final class SecuredConnection extends ChannelInboundHandlerAdapter {
             } else {
                 refused.accept(handshake.cause());
             }
+        } else if (event == ChannelInputShutdownEvent.INSTANCE) {
+            context.fireUserEventTriggered(event);
         }
     }
 

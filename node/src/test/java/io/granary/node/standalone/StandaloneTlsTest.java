@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.LastSteps;
 import io.granary.node.tls.TestCertificates;
 import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
@@ -13,6 +14,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -67,6 +69,30 @@ class StandaloneTlsTest {
                 assertThat(replies.readLine()).isEqualTo("client");
             } finally {
                 operator.cli("CONFIG", "SET", "tls-auth-clients-user", "off");
+            }
+        }
+    }
+
+    /** The write quorum {@code zones} withholds the reply, because the owner has no replica. */
+    @Test
+    void aNodeThatShutsDownDeliversTheReplyThatItForwardsOverTls() {
+        try (EmbeddedCluster two = EmbeddedCluster.start(2, certificates.directives().toArray(String[]::new));
+                Connection owner = Connection.raw(two.node(0).port());
+                Connection forwarder = Connection.raw(two.node(1).port())) {
+            int tlsPort = StandalonePorts.open(two.node(0), "tls-port");
+            await().until(() -> forwarder.cli("CLUSTER", "SHARDS").contains("(integer) " + tlsPort));
+            forwarder.configure("tls-replication", "yes");
+            try (Connection worker = Connection.raw(StandalonePorts.open(two.node(1)))) {
+                assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
+                owner.configure("cluster-write-quorum", "zones");
+                worker.request("RPOP", "jobs");
+                await().until(() -> owner.cli("INFO", "commandstats").contains("cmdstat_rpop"));
+
+                CompletableFuture<Void> shutdown = CompletableFuture.runAsync(() -> LastSteps.take(two.node(1)));
+                assertThat(worker.isSilent(300)).isTrue();
+                owner.configure("cluster-write-quorum", "no");
+                shutdown.join();
+                assertThat(worker.rest()).isEqualTo("$4\r\nmail\r\n");
             }
         }
     }
