@@ -202,6 +202,10 @@ final class ShutdownSequence {
         if (saves.saveAtTheEnd()) {
             return true;
         }
+        if (wish.saving() == Shutdown.Saving.BY_SAVE_POINTS && saves.hasYielded()) {
+            log.warning("The disk has no space for the final RDB snapshot. The append-only file has all data. Exit anyway.");
+            return true;
+        }
         log.warning("Error trying to save the DB" + (wish.forced() ? ". Exit anyway." : ", can't exit."));
         if (!wish.forced()) {
             snapshots.unbar();

@@ -5,16 +5,20 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.snapshot.DiskBudget;
 import io.granary.node.system.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of the append-only file that exist while it is written: its folder and its writer, whose events change the state. */
-final class ActiveAof implements LogWriter.Listener, AutoCloseable {
+final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, AutoCloseable {
 
     private final AofFolder folder;
     private final AofState state;
+    private final AofSettings settings;
     private final LogWriter writer;
     private final ReplicationLog history;
     private final NodeCondition condition;
@@ -40,6 +44,7 @@ final class ActiveAof implements LogWriter.Listener, AutoCloseable {
             ReplyGate gate, Supplier<String> ids, Clock clock, NodeLog log, Events events, NodeThreads threads) {
         this.folder = folder;
         this.state = state;
+        this.settings = settings;
         this.history = history;
         this.condition = condition;
         this.gate = gate;
@@ -119,6 +124,28 @@ final class ActiveAof implements LogWriter.Listener, AutoCloseable {
         if (writer.abandon(bytesMax)) {
             state.filesBroken();
         }
+    }
+
+    // ---- what the disk budget asks ----
+
+    @Override
+    public Path directory() {
+        return folder.path();
+    }
+
+    @Override
+    public long replaceableBytes() throws IOException {
+        return settings.rewritePercentage() == 0 || settings.keepsHistory() ? 0 : folder.size();
+    }
+
+    @Override
+    public long appendedBytes() {
+        return history.offset();
+    }
+
+    @Override
+    public boolean isIntact() {
+        return state.phase() == AofState.Phase.ON && state.failure().isEmpty();
     }
 
     // ---- what the writer tells ----

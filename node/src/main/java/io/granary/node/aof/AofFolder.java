@@ -146,6 +146,10 @@ final class AofFolder implements ObsoleteFiles.Files {
         return fileName;
     }
 
+    Path path() {
+        return path;
+    }
+
     Path file(AofManifest.Part part) {
         return path.resolve(part.name());
     }

@@ -35,6 +35,9 @@ final class AofRewrite implements BaseFile.Outcome {
 
         void begun();
 
+        /** Changes will go to this file, which stays even if the rewrite fails. */
+        default void continuesIn(IncrementFile file) {}
+
         /** @param bytes the length of all files now */
         void succeeded(long bytes);
 
@@ -75,6 +78,7 @@ final class AofRewrite implements BaseFile.Outcome {
         plan = made;
         if (made.continues()) {
             folder.replace(longer);
+            progress.continuesIn(made.file());
         }
         return folder.file(made.manifest().newBase());
     }

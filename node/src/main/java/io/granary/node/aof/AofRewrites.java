@@ -1,6 +1,8 @@
 package io.granary.node.aof;
 
 import io.granary.node.log.NodeLog;
+import io.granary.node.snapshot.DiskBudget;
+import io.granary.node.snapshot.DiskSpace;
 import io.granary.node.snapshot.RdbForm;
 import io.granary.node.snapshot.RdbStream;
 import io.granary.node.snapshot.ReceivedFile;
@@ -21,6 +23,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Disk disk;
+    private final DiskBudget budget;
     private final AofFolders folders;
     private final Snapshots snapshots;
     private final AofState state;
@@ -31,6 +34,8 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     private final NodeLog log;
 
     private volatile @Nullable RdbStream stream;
+    /** The incremental file that has to leave disk space for the running rewrite. */
+    private volatile @Nullable IncrementFile limited;
     /** Why the last rewrite has failed; null if it has not. */
     private volatile @Nullable String failure;
     private volatile long retryNanos;
@@ -38,9 +43,10 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     /** @param files runs tasks soon that may wait for the disk */
     AofRewrites(
-            Disk disk, AofFolders folders, Snapshots snapshots, AofState state, AofSettings settings, RewriteSchedule schedule,
-            Executor files, Clock clock, NodeLog log) {
+            Disk disk, DiskBudget budget, AofFolders folders, Snapshots snapshots, AofState state, AofSettings settings,
+            RewriteSchedule schedule, Executor files, Clock clock, NodeLog log) {
         this.disk = disk;
+        this.budget = budget;
         this.folders = folders;
         this.snapshots = snapshots;
         this.state = state;
@@ -80,6 +86,11 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         return state.awaitsFirstBase() && !state.rewriting();
     }
 
+    boolean delaysWrites() {
+        IncrementFile file = limited;
+        return file != null && file.isAtLimit();
+    }
+
     void beginIfDue(@Nullable ActiveAof aof) {
         if (!isDue(aof)) {
             return;
@@ -98,7 +109,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     private void begin(String suffix, Supplier<@Nullable ReplicationPoint> cut, BaseFile.Outcome outcome) {
         state.rewriteBegun();
-        BaseFile base = new BaseFile(disk, settings.steadyRewrite(), outcome);
+        BaseFile base = new BaseFile(disk, budget, settings.steadyRewrite(), outcome);
         stream = snapshots.stream(suffix.equals("rdb") ? RdbForm.AOF_BASE : RdbForm.AOF_COMMANDS, cut, base).orElse(null);
         if (stream == null) {
             // another snapshot was faster
@@ -141,6 +152,15 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
     }
 
     @Override
+    public void continuesIn(IncrementFile file) {
+        DiskSpace space = budget.measure();
+        if (space != null) {
+            file.limit(space.incrementBytesMax());
+            limited = file;
+        }
+    }
+
+    @Override
     public void succeeded(long bytes) {
         failure = null;
         schedule.succeeded(bytes);
@@ -162,10 +182,20 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     @Override
     public void over(AofFolder folder) {
+        IncrementFile file = limited;
+        limited = null;
+        boolean keepsHistory = settings.keepsHistory();
+        // the order matters: waiting changes and the next rewrite need the space of the replaced files
+        files.execute(() -> {
+            if (!keepsHistory) {
+                deleteHistory(folder);
+            }
+            budget.measure();
+            if (file != null) {
+                file.limit(Long.MAX_VALUE);
+            }
+        });
         state.rewriteOver();
-        if (!settings.keepsHistory()) {
-            files.execute(() -> deleteHistory(folder));
-        }
     }
 
     private void deleteHistory(AofFolder folder) {

@@ -12,6 +12,7 @@ import io.granary.node.process.MemoryPart;
 import io.granary.node.process.StartFailure;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.snapshot.DiskBudget;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
@@ -48,6 +49,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Snapshots snapshots;
+    private final DiskBudget budget;
     private final ReplicationLog history;
     private final NodeCondition condition;
     private final AofState state;
@@ -99,12 +101,13 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         this.threads = threads;
         files = threads.vital().serial("aof-files");
         snapshots = persistence.snapshots();
+        budget = persistence.budget();
         settings = new AofSettings(configuration, snapshots::running);
-        schedule = new RewriteSchedule(settings, snapshots::slotsArrive, clock, log);
+        schedule = new RewriteSchedule(settings, snapshots::slotsArrive, budget::latest, clock, log);
         history = replication.history();
         state = new AofState(history, settings, condition, gate);
         AofFolders folders = new AofFolders(disk, settings);
-        rewrites = new AofRewrites(disk, folders, snapshots, state, settings, schedule, this::soon, clock, log);
+        rewrites = new AofRewrites(disk, budget, folders, snapshots, state, settings, schedule, this::soon, clock, log);
         start = new AofStart(disk, folders, persistence, replication, keyspace, settings, schedule, clock, log, this::open);
         openNanos = clock.nanos();
         history.onDropped(this::dataReplaced);
@@ -209,6 +212,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         ActiveAof aof = new ActiveAof(
                 folder, state, history, settings, condition, gate.get(), ids, clock, log, events, threads);
         active = aof;
+        budget.protect(aof);
         opened = true;
         return aof;
     }
@@ -331,6 +335,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         }
         if (state.ended(last)) {
             active = null;
+            budget.protect(null);
             if (aof != null) {
                 aof.close();
             }
@@ -365,6 +370,11 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     public boolean rewriting() {
         return state.rewriting();
+    }
+
+    /** Whether changes wait for the running rewrite, because it needs the remaining disk space. */
+    public boolean waitsForSpace() {
+        return rewrites.delaysWrites();
     }
 
     /** Requests a rewrite. Returns whether it can begin at once. */

@@ -1,6 +1,7 @@
 package io.granary.node.aof;
 
 import io.granary.node.snapshot.ChunkSink;
+import io.granary.node.snapshot.DiskBudget;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.Replacement;
 import io.netty.buffer.ByteBuf;
@@ -16,6 +17,7 @@ final class BaseFile implements ChunkSink {
     private static final long SYNC_BYTES = 4 << 20;
 
     private final Disk disk;
+    private final DiskBudget.Claim space;
     private final long syncBytes;
     private final Outcome outcome;
     private @Nullable Replacement replacement;
@@ -37,8 +39,9 @@ final class BaseFile implements ChunkSink {
     }
 
     /** @param steady whether to call fsync regularly while the file is written */
-    BaseFile(Disk disk, boolean steady, Outcome outcome) {
+    BaseFile(Disk disk, DiskBudget budget, boolean steady, Outcome outcome) {
         this.disk = disk;
+        space = budget.claimForBase();
         syncBytes = steady ? SYNC_BYTES : 0;
         this.outcome = outcome;
     }
@@ -54,6 +57,7 @@ final class BaseFile implements ChunkSink {
     public void chunk(ByteBuf bytes) throws IOException {
         try {
             Objects.requireNonNull(replacement).write(bytes.nioBuffer());
+            space.grown(replacement.bytes());
         } finally {
             bytes.release();
         }
@@ -64,6 +68,7 @@ final class BaseFile implements ChunkSink {
         Replacement whole = Objects.requireNonNull(replacement);
         whole.commit();
         whole.close();
+        space.completed();
         outcome.written(whole.bytes());
     }
 
@@ -76,6 +81,7 @@ final class BaseFile implements ChunkSink {
         } catch (IOException second) {
             reason.addSuppressed(second);
         }
+        space.abandoned();
         outcome.failed(reason);
     }
 

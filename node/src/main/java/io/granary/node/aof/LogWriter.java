@@ -315,7 +315,8 @@ final class LogWriter implements AutoCloseable {
         resting = true;
         // the order matters: an event loop does not wake this thread while it waits for more clients, but its writes are seen below
         long gathering = gatheringNanos();
-        boolean more = now != null && !failure.lasts() && !syncs.holding() && now.hasWritable() && log.offset() <= end.getAsLong();
+        boolean more = now != null && !failure.lasts() && !syncs.holding() && now.hasWritable() && log.offset() <= end.getAsLong()
+                && !waitsForSpace(now);
         long nanos = gathering > 0 || more ? gathering : Math.max(1, restNanos(now));
         if (nanos > 0) {
             LockSupport.parkNanos(nanos);
@@ -396,7 +397,15 @@ final class LogWriter implements AutoCloseable {
         }
     }
 
+    /** Whether the running rewrite needs the remaining disk space. To the rest of the node, this is a slow disk. */
+    private boolean waitsForSpace(LogCopy now) {
+        return now.file().isAtLimit() && !hurried && next == null && !failure.lasts();
+    }
+
     private boolean write(LogCopy now) throws IOException {
+        if (waitsForSpace(now)) {
+            return false;
+        }
         // read this first, because a client appends its write before it begins to wait
         long waiting = waits.getAsLong();
         // the order matters: the end and the next file are set before the log grows beyond them

@@ -1,16 +1,21 @@
 package io.granary.node.aof;
 
 import io.granary.node.log.NodeLog;
+import io.granary.node.snapshot.DiskSpace;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * When the append-only file is rewritten, and how that went so far. It is rewritten when a client asks, and when it has grown
  * by {@code auto-aof-rewrite-percentage}. After three failures in a row it waits 1, 2, 4 and up to 60 minutes. From any
  * thread. Source: serverCron and aofRewriteLimited of Redis 7.4.
  *
- * <p>An automatic rewrite waits up to two minutes while slots arrive. Their keys make the file grow, so a rewrite would gain little. And a
+ * <p>If disk space is scarce, an automatic rewrite begins earlier: see {@link DiskSpace#needsRewrite}.
+ *
+ * <p>Any other one waits up to two minutes while slots arrive. Their keys make the file grow, so a rewrite would gain little. And a
  * snapshot that is reading the parts of a large value keeps them in memory while the node puts the value together.
  */
 final class RewriteSchedule {
@@ -23,6 +28,7 @@ final class RewriteSchedule {
 
     private final AofSettings settings;
     private final BooleanSupplier slotsArrive;
+    private final Supplier<@Nullable DiskSpace> space;
     private final Clock clock;
     private final NodeLog log;
 
@@ -39,12 +45,14 @@ final class RewriteSchedule {
     /** The end of the delay after the last failure; 0 if no delay has begun. */
     private long waitsUntilNanos;
     /** Whether the files had grown enough at the last question, and since when. */
-    private boolean grown;
+    private volatile boolean grown;
     private long grownNanos;
+    private boolean lackedSpace;
 
-    RewriteSchedule(AofSettings settings, BooleanSupplier slotsArrive, Clock clock, NodeLog log) {
+    RewriteSchedule(AofSettings settings, BooleanSupplier slotsArrive, Supplier<@Nullable DiskSpace> space, Clock clock, NodeLog log) {
         this.settings = settings;
         this.slotsArrive = slotsArrive;
+        this.space = space;
         this.clock = clock;
         this.log = log;
     }
@@ -64,7 +72,21 @@ final class RewriteSchedule {
             grownNanos = clock.nanos();
         }
         grown = percentage > 0 && bytes > settings.rewriteBytesMin() && growth(bytes) >= percentage;
-        return (requested || grown && (!slotsArrive.getAsBoolean() || clock.nanos() - grownNanos >= IMPORT_NANOS_MAX)) && !limited();
+        boolean dueBySize = grown && (!slotsArrive.getAsBoolean() || clock.nanos() - grownNanos >= IMPORT_NANOS_MAX);
+        return (isDueBySpace() || requested || dueBySize) && !limited();
+    }
+
+    private boolean isDueBySpace() {
+        DiskSpace now = space.get();
+        if (now == null) {
+            return false;
+        }
+        if (lackedSpace && now.fitsSnapshot()) {
+            // An operator has freed space. After the delay, new changes would have taken it.
+            failures = 0;
+        }
+        lackedSpace = !now.fitsSnapshot();
+        return now.needsRewrite();
     }
 
     private long growth(long bytes) {
@@ -91,7 +113,8 @@ final class RewriteSchedule {
     /** Logs the reason for a rewrite that is due, unless a client has requested it. */
     void announce(long bytes) {
         if (!requested) {
-            log.notice("Starting automatic rewriting of AOF on " + growth(bytes) + "% growth");
+            log.notice("Starting automatic rewriting of AOF on " + growth(bytes) + "% growth"
+                    + (grown ? "" : ", because disk space is low"));
         }
     }
 

@@ -11,15 +11,17 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.replication.replicas.ReplicaFitness.Objection;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
+import io.granary.node.snapshot.DiskSpace;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
+import io.granary.node.system.HumanBytes;
 import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
-/** The problems with the files of a node: it loads them, cannot write them, or waits for a stalled disk ({@link DiskWatch}). */
+/** The problems with the files of a node: it loads them, lacks space, cannot write, or has a stalled disk ({@link DiskWatch}). */
 public final class FileProblems implements ProblemSource {
 
     private final NodeCondition condition;
@@ -56,8 +58,23 @@ public final class FileProblems implements ProblemSource {
             unwritten(report, "cannot write its append-only file (" + aof.writeFailure() + ")");
         } else if (aof.enabled() && aof.lastRewriteFailed()) {
             failed(report, ProblemCode.REWRITE_FAILED, false, "could not rewrite its append-only file");
+        } else if (appendOnlyFile.waitsForSpace()) {
+            report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.DISK_SCARCE, Effect.NO_WRITES,
+                    "delays writes until it has rewritten its append-only file, because the rewrite needs the remaining disk space"));
+        } else if (!saves.failing()) {
+            scarce(report);
         }
         stalled(report, appendOnlyFile.diskWaitMs(), cluster.diskWaitMs());
+    }
+
+    private void scarce(ProblemReport report) {
+        DiskSpace space = persistence.budget().latest();
+        if (space != null && space.isScarce()) {
+            report.ifLasting().add(Problem.of(ProblemCode.DISK_SCARCE, Effect.NONE, "is low on disk space: "
+                    + HumanBytes.of(space.freeBytes()) + " are free, and the next " + (appendOnlyFile.enabled() ? "AOF rewrite" : "save")
+                    + " needs about " + HumanBytes.of(space.snapshotBytes()))
+                    .fact("free-bytes", space.freeBytes()).fact("needed-bytes", space.snapshotBytes()));
+        }
     }
 
     private void stalled(ProblemReport report, long dataMs, long nodesFileMs) {

@@ -88,6 +88,8 @@ public enum ProblemCode {
     DISK_STALLED("Check the disk of the node. If it stays slow, granary failover replaces a primary, and loses no write"),
     NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
     REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
+    /** Unless writes wait, its facts are {@code free-bytes} and {@code needed-bytes}. */
+    DISK_SCARCE("Make room on its disk, or expand the volume"),
     /** An operator has replaced a data file, and other data count. */
     FILE_UNUSED("To make it count, stop the replicas of the shard and then its primary, delete their data files, give the primary the copy "
             + "under its first name, and start them. Otherwise delete the copy"),

@@ -5,14 +5,15 @@ import io.granary.node.spool.SpoolFolder;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The temporary files of saves. A process that is killed leaves its file behind, which can be as large as the data. */
+/** The temporary files of saves and rewrites. A process that is killed leaves its file behind, which can be as large as the data. */
 final class LeftoverFiles {
 
-    private static final Pattern NAME = Pattern.compile("temp-(?:sync-)?(\\d{1,18})\\.rdb");
+    private static final Pattern NAME = Pattern.compile("temp-(?:sync-|rewriteaof-bg-)?(\\d{1,18})\\.(?:rdb|aof)");
 
     private LeftoverFiles() {}
 
@@ -38,6 +39,8 @@ final class LeftoverFiles {
                     Files.deleteIfExists(file);
                 }
             }
+        } catch (NoSuchFileException _) {
+            // the node has never had an append-only file
         } catch (IOException failure) {
             log.warning("Could not look for temporary files that were left behind: " + failure);
         }

@@ -56,6 +56,7 @@ public final class Loading implements ObsoleteFiles.Files {
     /** Removes the temporary files of earlier processes. */
     public void removeLeftovers() {
         LeftoverFiles.remove(file().toAbsolutePath().getParent(), log);
+        LeftoverFiles.remove(configuration.directory().resolve(configuration.text("appenddirname").value()), log);
     }
 
     /** Whether there is a file to load at the start that is not empty. */

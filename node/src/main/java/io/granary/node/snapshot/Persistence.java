@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 public final class Persistence implements AutoCloseable {
 
     private final Snapshots snapshots;
+    private final DiskBudget budget;
     private final Saves saves;
     private final Loading loading;
 
@@ -24,13 +25,19 @@ public final class Persistence implements AutoCloseable {
         snapshots = new Snapshots(services);
         FileMark complete = FileMark.complete(disk, () -> configuration.path("dbfilename"));
         OwnMark own = new OwnMark(disk, () -> configuration.path("dbfilename"), configuration.flag("cluster-enabled").value());
-        saves = new Saves(snapshots, disk, complete, own, services.clock(), log, configuration, changes, position);
+        budget = new DiskBudget(
+                disk, configuration, services.keyspace()::usedMemory, services.clock(), services.faults().threads().serial("disk-space"));
+        saves = new Saves(snapshots, disk, budget, complete, own, services.clock(), log, configuration, changes, position);
         services.keyspace().onFlush(saves::flushed);
         loading = new Loading(services, disk, complete, own, log, configuration);
     }
 
     public Snapshots snapshots() {
         return snapshots;
+    }
+
+    public DiskBudget budget() {
+        return budget;
     }
 
     public Saves saves() {
@@ -45,5 +52,6 @@ public final class Persistence implements AutoCloseable {
     @Override
     public void close() {
         snapshots.close();
+        budget.close();
     }
 }

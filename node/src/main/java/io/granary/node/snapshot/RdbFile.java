@@ -19,6 +19,7 @@ final class RdbFile implements ChunkSink {
     private static final long SYNC_BYTES = 4 << 20;
 
     private final Disk disk;
+    private final DiskBudget.Claim space;
     private final Path target;
     private final Path temporary;
     private final OwnMark own;
@@ -34,8 +35,11 @@ final class RdbFile implements ChunkSink {
      * @param outcome called once with the result: null if the file is in its place
      * @param released called after {@code outcome}, when another snapshot may begin; the save has to be counted before that
      */
-    RdbFile(Disk disk, Path target, OwnMark own, boolean steady, NodeLog log, Consumer<Throwable> outcome, Runnable released) {
+    RdbFile(
+            Disk disk, DiskBudget budget, Path target, OwnMark own, boolean steady, NodeLog log, Consumer<Throwable> outcome,
+            Runnable released) {
         this.disk = disk;
+        space = budget.claimForSave(target);
         this.target = target;
         this.own = own;
         temporary = target.resolveSibling(LeftoverFiles.name(ProcessHandle.current().pid()));
@@ -52,6 +56,7 @@ final class RdbFile implements ChunkSink {
                 replacement = new Replacement(disk, temporary, target, syncBytes);
             }
             replacement.write(bytes.nioBuffer());
+            space.grown(replacement.bytes());
         } finally {
             bytes.release();
         }
@@ -63,6 +68,7 @@ final class RdbFile implements ChunkSink {
         own.remove();
         replacement.commit();
         replacement.close();
+        space.completed();
         own.set(target, 0);
         log.notice("DB saved on disk");
         outcome.accept(null);
@@ -80,6 +86,7 @@ final class RdbFile implements ChunkSink {
         } catch (IOException second) {
             log.warning("The temporary file " + temporary + " cannot be removed: " + DiskReason.of(second));
         }
+        space.abandoned();
         outcome.accept(reason);
     }
 

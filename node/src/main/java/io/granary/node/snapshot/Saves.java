@@ -34,9 +34,12 @@ public final class Saves {
 
     /** How long save points wait after a failed save, as in Redis. */
     private static final long RETRY_MS = 5_000;
+    /** The same after a save has yielded to the append-only file. No client waits for the next one. */
+    private static final long RETRY_AFTER_YIELDING_MS = 60_000;
 
     private final Snapshots snapshots;
     private final Disk disk;
+    private final DiskBudget budget;
     private final FileMark mark;
     private final OwnMark own;
     private final Clock clock;
@@ -57,6 +60,8 @@ public final class Saves {
     /** The snapshot of the current background save, or null. */
     private volatile @Nullable RdbStream background;
     private volatile long lastTryMs;
+    /** Whether the {@link DiskBudget} has stopped the last save. */
+    private volatile boolean yielded;
     private long changesAtTheCut;
     /** How often FLUSHALL has deleted what the file has, so that the file must be replaced. */
     private final AtomicInteger flushes = new AtomicInteger();
@@ -75,11 +80,11 @@ public final class Saves {
      *     no replication log
      */
     public Saves(
-            Snapshots snapshots, Disk disk, FileMark mark, OwnMark own, Clock clock, NodeLog log, Configuration configuration,
-            LongSupplier changes,
-            Supplier<ReplicationPoint> position) {
+            Snapshots snapshots, Disk disk, DiskBudget budget, FileMark mark, OwnMark own, Clock clock, NodeLog log,
+            Configuration configuration, LongSupplier changes, Supplier<ReplicationPoint> position) {
         this.snapshots = snapshots;
         this.disk = disk;
+        this.budget = budget;
         this.mark = mark;
         this.own = own;
         this.clock = clock;
@@ -107,7 +112,12 @@ public final class Saves {
     }
 
     private void refuseOrAllow() {
-        refusal.accept(stopsWrites.value() && hasPoints() && state().failing());
+        refusal.accept(stopsWrites.value() && hasPoints() && state().failing() && !yielded);
+    }
+
+    /** Whether the last save has left its disk space to an append-only file that has all data. */
+    public boolean hasYielded() {
+        return yielded && budget.hasIntactAppendOnlyFile();
     }
 
     /** Whether the node saves by itself. */
@@ -203,7 +213,11 @@ public final class Saves {
     }
 
     private RdbFile file(Consumer<Throwable> outcome, Runnable released) {
-        return new RdbFile(disk, target(), own, steady.value(), log, failure -> {
+        return new RdbFile(disk, budget, target(), own, steady.value(), log, failure -> {
+            // a cancelled save does not change the last result
+            if (!(failure instanceof InterruptedException)) {
+                yielded = failure instanceof DiskBudget.Reserved;
+            }
             if (failure == null) {
                 cutsSaved = cuts.get();
             }
@@ -314,6 +328,7 @@ public final class Saves {
 
     /** Starts a save if one is due. Called now and then. */
     public synchronized void tick() {
+        budget.tick();
         if (snapshots.busy()) {
             return;
         }
@@ -350,7 +365,7 @@ public final class Saves {
     }
 
     private boolean waitsAfterFailure(long nowMs) {
-        return state().failing() && nowMs - lastTryMs <= RETRY_MS;
+        return state().failing() && nowMs - lastTryMs <= (hasYielded() ? RETRY_AFTER_YIELDING_MS : RETRY_MS);
     }
 
     /** The save point that is reached at a time, or null. Always null for a while after a failed save. */

@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.RedisCli;
 import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Folders;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -15,6 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -134,6 +138,36 @@ class FullDiskTest {
         }
         try (TestNode node = start("--appendonly", "yes"); Connection client = node.connect()) {
             assertThat(client.ask("DBSIZE").text()).isEqualTo("101");
+        }
+    }
+
+    /** "Rebuild the files from memory" of the manual. */
+    @Test
+    void anAppendOnlyFileThatHasFilledTheDiskIsRebuiltFromMemory(@TempDir Path otherDisk) throws IOException {
+        int acknowledged = 0;
+        try (TestNode node = start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0");
+                Connection client = node.connect()) {
+            while (client.ask("MSET", "overwritten", VALUE, "k" + acknowledged, "1").text().equals("OK")) {
+                acknowledged++;
+            }
+            assertThat(client.ask("DEL", "k0").text()).startsWith("MISCONF");
+
+            assertThat(client.ask("CLIENT", "PAUSE", "3600000", "WRITE").text()).isEqualTo("OK");
+            RedisCli.run("-p", Integer.toString(node.port()), "--rdb", otherDisk.resolve("dump.rdb").toString());
+            client.configure("appendonly", "no");
+            await().atMost(Duration.ofSeconds(30)).until(() -> info(client, "aof_last_write_status").equals("ok"));
+            Folders.delete(folder.resolve("appendonlydir"));
+            client.configure("appendonly", "yes");
+            await().untilAsserted(() -> assertThat(client.ask("INFO", "persistence").text())
+                    .contains("aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0", "aof_last_bgrewrite_status:ok"));
+            assertThat(client.ask("CLIENT", "UNPAUSE").text()).isEqualTo("OK");
+            assertThat(client.ask("SET", "overwritten", VALUE).text()).isEqualTo("OK");
+        }
+        for (Path copy : List.of(folder, otherDisk)) {
+            try (TestNode node = start("--dir", copy.toString(), "--appendonly", "yes"); Connection client = node.connect()) {
+                // the overwritten key, and that of the unconfirmed write
+                assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(acknowledged + 2));
+            }
         }
     }
 

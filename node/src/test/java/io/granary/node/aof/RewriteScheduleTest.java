@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.snapshot.DiskSpace;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,7 @@ class RewriteScheduleTest {
 
     private long minutes;
     private boolean slotsArrive;
+    private DiskSpace space = new DiskSpace(90_000, 100_000, 900, 0);
     private final Clock clock = new Clock() {
         @Override
         public long unixMs() {
@@ -24,8 +26,8 @@ class RewriteScheduleTest {
         }
     };
     private final RewriteSchedule schedule = new RewriteSchedule(
-            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), () -> slotsArrive, clock,
-            NodeLog.silent());
+            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), () -> slotsArrive, () -> space,
+            clock, NodeLog.silent());
 
     @Test
     void aRewriteIsDueWhenTheFilesHaveDoubled() {
@@ -81,5 +83,17 @@ class RewriteScheduleTest {
         }
         schedule.request();
         assertThat(schedule.due(0)).isTrue();
+    }
+
+    @Test
+    void freedDiskSpaceEndsTheDelayAfterFailures() {
+        space = new DiskSpace(0, 100_000, 900, 4100);
+        for (int i = 0; i < 3; i++) {
+            schedule.begun();
+            schedule.failed();
+        }
+        assertThat(schedule.due(5000)).isFalse();
+        space = new DiskSpace(1000, 100_000, 900, 4100);
+        assertThat(schedule.due(5000)).isTrue();
     }
 }

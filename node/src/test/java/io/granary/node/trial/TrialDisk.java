@@ -6,6 +6,7 @@ import io.granary.node.simulation.Simulation;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -25,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The disk of one node. It can be full, be slow or hang. When the process is killed, nothing more reaches the files. When the machine
@@ -42,6 +44,9 @@ public final class TrialDisk implements Disk {
     private final ReadWriteLock power = new ReentrantReadWriteLock();
     private boolean off;
     private volatile boolean full;
+    /** The folder whose files share {@link #capacityBytes}; null if the disk does not count its files. */
+    private volatile Path volume;
+    private volatile long capacityBytes = BYTES;
     private volatile boolean notesSaves;
     private volatile int syncMs;
     private volatile boolean failsNextSync;
@@ -70,6 +75,12 @@ public final class TrialDisk implements Disk {
 
     public void full(boolean on) {
         full = on;
+    }
+
+    /** Gives the files in a folder and below it so many bytes together. */
+    public void capacity(Path folder, long bytes) {
+        capacityBytes = bytes;
+        volume = folder;
     }
 
     /** How long each sync takes from now on. */
@@ -225,9 +236,18 @@ public final class TrialDisk implements Disk {
     }
 
     private void requireSpace() throws IOException {
-        if (full) {
+        if (freeBytes() == 0) {
             throw new IOException(FULL);
         }
+    }
+
+    private long freeBytes() {
+        return full ? 0 : Math.max(0, capacityBytes - (volume == null ? 0 : usedBytes(volume.toFile())));
+    }
+
+    private static long usedBytes(File file) {
+        File[] children = file.listFiles((_, name) -> !name.startsWith("trial-backup-"));
+        return children == null ? file.length() : Stream.of(children).mapToLong(TrialDisk::usedBytes).sum();
     }
 
     /** Notes that a name is about to refer to another file. */
@@ -304,10 +324,10 @@ public final class TrialDisk implements Disk {
         @Override
         public int write(ByteBuffer bytes) throws IOException {
             return change(() -> {
-                if (full) {
+                if (full || freeBytes() < bytes.remaining()) {
                     // the file takes a part of it
                     length += file.write(bytes.slice(bytes.position(), bytes.remaining() / 2));
-                    requireSpace();
+                    throw new IOException(FULL);
                 }
                 int written = file.write(bytes);
                 length += written;
@@ -455,7 +475,7 @@ public final class TrialDisk implements Disk {
 
     @Override
     public Space space(Path directory) {
-        return new Space(full ? 0 : BYTES, BYTES);
+        return new Space(freeBytes(), capacityBytes);
     }
 
     @Override

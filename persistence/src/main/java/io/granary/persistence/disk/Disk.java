@@ -113,6 +113,15 @@ public interface Disk {
         return new Space(directory.toFile().getUsableSpace(), directory.toFile().getTotalSpace());
     }
 
+    /** Whether two directories are on one file system. True if the system does not tell. */
+    default boolean shareSpace(Path directory, Path other) {
+        try {
+            return Files.getAttribute(directory, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
+        } catch (IOException | UnsupportedOperationException _) {
+            return true;
+        }
+    }
+
     /** Whether the files of a directory take memory, as on a tmpfs. */
     default boolean isMemory(Path directory) {
         return false;

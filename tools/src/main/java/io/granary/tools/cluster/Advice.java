@@ -39,7 +39,7 @@ final class Advice {
     private static final Set<ProblemCode> WITH_OWN_REMEDY = Set.of(ProblemCode.HALTED, ProblemCode.SHUTTING_DOWN, AOF_FAILED,
             ProblemCode.FAILOVER_WAITS, ProblemCode.SAVE_FAILED, NODES_FILE_FAILED, ProblemCode.REWRITE_FAILED, ProblemCode.MEMORY_SCARCE,
             ProblemCode.MAXMEMORY_UNREACHABLE, ProblemCode.GROUP_FULL, ProblemCode.WRITES_THROTTLED, ProblemCode.REPLICA_SMALL,
-            ProblemCode.SHARED_STATE_UNSAVED, ProblemCode.OTHER_SITE_UNPAIRED, ProblemCode.SYNC_NO_ROOM);
+            ProblemCode.SHARED_STATE_UNSAVED, ProblemCode.OTHER_SITE_UNPAIRED, ProblemCode.SYNC_NO_ROOM, ProblemCode.DISK_SCARCE);
     /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
