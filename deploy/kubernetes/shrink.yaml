@@ -1,4 +1,4 @@
-# Empties the last pods before the cluster shrinks: docs/operating/kubernetes.md, "Shrink".
+# Empties the last pods before the cluster shrinks: docs/operating/kubernetes.md, "Scale in".
 apiVersion: batch/v1
 kind: Job
 metadata:

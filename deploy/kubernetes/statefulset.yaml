@@ -53,7 +53,7 @@ spec:
             # The password of clients and nodes, also for the granary CLI in this container.
             - name: GRANARY_PASSWORD
               valueFrom: {secretKeyRef: {name: granary, key: password}}
-            # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Protect the bus".
+            # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Secure the cluster bus".
             - name: GRANARY_BUS_SECRET
               valueFrom: {secretKeyRef: {name: granary-bus, key: secret, optional: true}}
             # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/consistency.md.
@@ -87,8 +87,9 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 1
+            timeoutSeconds: 2
+            # All pods may fail the probe during a failover. The Services must keep them for two node timeouts.
+            failureThreshold: 6
           resources:
             requests: {cpu: 250m, memory: 512Mi}
             limits: {memory: 512Mi}
@@ -111,4 +112,5 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 1Gi}
+          # Four times the memory limit. For an existing StatefulSet: docs/operating/kubernetes.md, "Expand the volumes".
+          requests: {storage: 2Gi}

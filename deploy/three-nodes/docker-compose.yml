@@ -41,6 +41,12 @@ x-node: &node
     - "1"
     - --maxmemory
     - auto
+    # Each acknowledged write is on disk, so two nodes resume after a power failure even if the third stays down.
+    - --appendfsync
+    - always
+    # A failover repeats a popped job instead of losing it.
+    - --pop-delivery
+    - at-least-once
     - --standalone-port
     - "6379"
     - --sentinel-port

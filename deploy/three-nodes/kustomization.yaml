@@ -9,7 +9,7 @@ replicas:
 configMapGenerator:
   - name: granary
     behavior: merge
-    files: [three-nodes.conf]
+    files: [three-nodes.conf, tls-sentinel.conf]
 patches:
   - patch: |
       apiVersion: apps/v1

@@ -87,7 +87,7 @@ final class ControlPlane implements AutoCloseable {
             throw servers.getLast().failure("is not ready");
         }
         serve("kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false",
-                "--controllers=statefulset,job,disruption,persistentvolume-binder,pvc-protection");
+                "--controllers=statefulset,job,disruption,persistentvolume-binder,pvc-protection,garbagecollector");
         serve("kube-scheduler", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false");
     }
 

@@ -57,7 +57,7 @@ final class Kubernetes implements AutoCloseable {
         }
         controlPlane.send("POST", "/apis/storage.k8s.io/v1/storageclasses", """
                 {"metadata": {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
-                 "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer"}
+                 "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true}
                 """);
         for (int i = 0; i < VOLUMES_EACH; i++) {
             addVolumes();
@@ -73,7 +73,7 @@ final class Kubernetes implements AutoCloseable {
         for (String machine : MACHINES) {
             controlPlane.send("POST", "/api/v1/persistentvolumes", """
                     {"metadata": {"generateName": "volume-"},
-                     "spec": {"storageClassName": "local", "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
+                     "spec": {"storageClassName": "local", "capacity": {"storage": "2Gi"}, "accessModes": ["ReadWriteOnce"],
                               "local": {"path": "/unused"}, "nodeAffinity": {"required": {"nodeSelectorTerms": [
                                   {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["%s"]}]}]}}}}
                     """.formatted(machine));

@@ -95,6 +95,27 @@ class KubernetesTest {
         }
     }
 
+    @Test
+    void theClaimsGrowAsTheManualSaysWithoutARestart() throws IOException {
+        kubernetes.start(false);
+        kubernetes.edit("statefulset.yaml", "storage: 2Gi", "storage: 1Gi");
+        kubernetes.apply();
+        kubernetes.rollout();
+        List<SimulatedPod> pods = kubernetes.kubelet().pods();
+
+        kubernetes.edit("statefulset.yaml", "storage: 1Gi", "storage: 2Gi");
+        for (String claim : kubernetes.kubectl("get", "pvc", "-l", "app.kubernetes.io/name=granary", "-o", "name").lines().toList()) {
+            kubernetes.kubectl("patch", claim, "-p", "{\"spec\": {\"resources\": {\"requests\": {\"storage\": \"2Gi\"}}}}");
+        }
+        kubernetes.kubectl("delete", "statefulset", "granary", "--cascade=orphan");
+        kubernetes.apply();
+        kubernetes.rollout();
+
+        assertThat(kubernetes.kubelet().pods()).hasSameElementsAs(pods);
+        assertThat(kubernetes.kubectl("get", "pvc", "--no-headers", "--output=custom-columns=:spec.resources.requests.storage").lines())
+                .hasSize(6).containsOnly("2Gi");
+    }
+
     private void promise(String value) throws IOException {
         kubernetes.edit("statefulset.yaml", "GRANARY_PROMISE, value: \"\"", "GRANARY_PROMISE, value: \"" + value + "\"");
     }

@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.ObjectFieldSelector;
 import io.fabric8.kubernetes.api.model.PodTemplateSpec;
 import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServicePort;
 import io.fabric8.kubernetes.api.model.Volume;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kubernetes accepts the manifests, and what they refer to exists. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -150,17 +153,53 @@ class ManifestsTest {
     @Test
     void threePodsAreTheSeedsAndVotersOfOneShard(@TempDir Path volume) throws IOException, InterruptedException {
         Manifests three = Manifests.built(FOLDER.resolveSibling("three-nodes"));
-        for (Map.Entry<String, String> file : three.all(ConfigMap.class).getFirst().getData().entrySet()) {
-            Files.writeString(volume.resolve(file.getKey()), file.getValue().replace("/etc/granary/", volume + "/"));
-        }
         StatefulSetSpec pods = three.named(StatefulSet.class, "granary").getSpec();
-        Configuration node = Configuration.of(
-                pods.getTemplate().getSpec().getContainers().getFirst().getArgs().getFirst().replace("/etc/granary/", volume + "/"));
+        Configuration node = configuration(three, volume, false);
 
+        assertThat(node.choice("appendfsync").value()).isEqualTo("always");
+        assertThat(node.choice("pop-delivery").value()).isEqualTo("at-least-once");
         assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(pods.getReplicas()).isEqualTo(3);
         assertThat(node.text("cluster-seed-nodes").value()).contains("granary-2.").doesNotContain("granary-3.");
         assertThat(three.all(NetworkPolicy.class).getFirst().spec().ingress()).filteredOn(rule -> rule.from() == null).singleElement()
                 .matches(rule -> rule.ports().contains(new NetworkPolicy.Port(node.number("sentinel-port").intValue())));
+    }
+
+    /** What a pod reads from its ConfigMap. */
+    private static Configuration configuration(Manifests built, Path volume, boolean tls) throws IOException {
+        for (Map.Entry<String, String> file : built.all(ConfigMap.class).getFirst().getData().entrySet()) {
+            String text = tls ? file.getValue().replace("# include /etc", "include /etc") : file.getValue();
+            Files.writeString(volume.resolve(file.getKey()), text.replace("/etc/granary/", volume + "/"));
+        }
+        Container node = built.named(StatefulSet.class, "granary").getSpec().getTemplate().getSpec().getContainers().getFirst();
+        return Configuration.of(node.getArgs().getFirst().replace("/etc/granary/", volume + "/"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kubernetes", "three-nodes"})
+    void tlsReplacesEachPortThatTakesThePassword(String name, @TempDir Path volume) throws IOException, InterruptedException {
+        Manifests built = Manifests.built(FOLDER.resolveSibling(name));
+        Configuration plain = configuration(built, volume, false);
+        Configuration encrypted = configuration(built, volume, true);
+        for (String kind : List.of("", "standalone-", "standalone-replica-", "sentinel-")) {
+            assertThat(encrypted.rawValue(kind + "port")).as(kind + "port").isEqualTo("0");
+            assertThat(encrypted.rawValue(kind + "tls-port")).as(kind + "tls-port").isEqualTo(plain.rawValue(kind + "port"));
+        }
+    }
+
+    /** A dead machine is detected within one and a half node timeouts. The election follows. */
+    @Test
+    void theServicesKeepTheirEndpointsDuringAFailover(@TempDir Path volume) throws IOException {
+        Probe probe = container.getReadinessProbe();
+        assertThat(1000L * probe.getPeriodSeconds() * (probe.getFailureThreshold() - 1))
+                .isGreaterThanOrEqualTo(2 * configuration(manifests, volume, false).number("cluster-node-timeout").value());
+    }
+
+    /** The manual asks for five times the data, which take at most four fifths of the memory. */
+    @Test
+    void theVolumeHasFourTimesTheMemory() {
+        Quantity storage = set.getSpec().getVolumeClaimTemplates().getFirst().getSpec().getResources().getRequests().get("storage");
+        assertThat(storage.getNumericalAmount().longValue())
+                .isGreaterThanOrEqualTo(4 * container.getResources().getLimits().get("memory").getNumericalAmount().longValue());
     }
 
     @Test
