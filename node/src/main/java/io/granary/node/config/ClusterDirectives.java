@@ -21,8 +21,9 @@ final class ClusterDirectives {
             port("cluster-port", 0, "The port of the cluster bus; 0 for the client port + 10000.").fixed().effective(),
             // hidden, because exporters publish the reply to CONFIG GET * without only the secrets of Redis
             of(BusSecrets.DIRECTIVE, new BusSecrets.Syntax(), "",
-                    "The secret that both ends of each link of the bus must prove. With two words, a link needs one of them, so that a "
-                            + "running cluster can change the secret. Set it on each node (Granary).").hidden().effective().ofNode(),
+                    "The shared secret that authenticates cluster bus connections. With two values, either "
+                            + "is accepted, which allows rotation in a running cluster. Set it on each "
+                            + "node (Granary).").hidden().effective().ofNode(),
             flag(BusSecrets.PROTECTED_MODE, false,
                     "Refuses to run with a bus that neither `tls-cluster` nor `cluster-bus-secret` protects.").effective().ofNode(),
             of("cluster-seed-nodes", new SeedNodes(), "",
@@ -47,7 +48,7 @@ final class ClusterDirectives {
                     "Sends keyspace events to the subscribers of all nodes, and not only of the node with the key (Granary).")
                     .effective(),
             of("cluster-shared", new SharedParts(), "",
-                    "What all nodes have in common. A change of these parts on one node applies to the whole cluster (Granary).")
+                    "The parts of the state for which a change on one node applies to the whole cluster (Granary).")
                     .effective().ofNode(),
             number("cluster-replica-validity-factor", 0, Integer.MAX_VALUE, 10,
                     "A replica does not start an election after it was disconnected for more than this number of node "
@@ -57,16 +58,18 @@ final class ClusterDirectives {
                     "A replica never starts an election itself.").alias("cluster-slave-no-failover")
                     .effective().ofNode(),
             choice(Promise.DIRECTIVE, "off",
-                    "With `on` or `zones`, all nodes of the cluster get a write quorum, linearizable reads and the exclusion of replicas. "
-                            + "Once the cluster has a promise, only `granary promise` weakens it (Granary).", "off", "on", "zones")
+                    "Strong consistency. `on` and `zones` enable a write quorum, linearizable reads and replica "
+                            + "exclusion on all nodes. Once enabled, only `granary promise` can weaken it "
+                            + "(Granary).", "off", "on", "zones")
                     .fixed().effective(),
             choice("cluster-write-quorum", "no",
-                    "When the node acknowledges a write. With `majority`, so many replicas must have the write that no replica "
-                            + "without it can be elected. With `zones`, one of them is also in another availability zone. Use the same "
-                            + "value on all nodes.", "no", "majority", "zones").effective(),
+                    "Synchronous replication. With `majority`, a write is acknowledged once "
+                            + "enough replicas have it that none can be elected without it. With "
+                            + "`zones`, one of them must be in another availability zone. Use the "
+                            + "same value on all nodes.", "no", "majority", "zones").effective(),
             flag("cluster-replica-exclusion", false,
-                    "With `cluster-write-quorum`, a primary goes on without a replica that it cannot reach, once that replica "
-                            + "cannot take over. The shard may then have only one copy of new writes (Granary).").effective(),
+                    "With `cluster-write-quorum`, lets a primary continue without an unreachable replica, once that replica "
+                            + "can no longer be elected. New writes may then have only one copy (Granary).").effective(),
             flag("cluster-linearizable-reads", false,
                     "A read at this node, while it is a primary, shows every acknowledged write, and nothing that a failover can take "
                             + "back. It needs `cluster-write-quorum`. Set it on every node (Granary).").effective().ofNode(),
@@ -77,8 +80,8 @@ final class ClusterDirectives {
                     "The availability zone in which primaries should run. Of the replicas with the newest data, one in this zone takes "
                             + "over.").effective(),
             flag("cluster-spread-primaries", true,
-                    "With the promise, or with seeds and a `machine-name`, planned failovers spread the primaries over the machines and "
-                            + "zones (Granary).").effective(),
+                    "Balances primaries across machines and zones with planned failovers. Applies with `cluster-promise`, or "
+                            + "with seeds and a `machine-name` (Granary).").effective(),
             number("cluster-migration-barrier", 0, Integer.MAX_VALUE, 1,
                     "The number of replicas that a primary keeps when one moves to a primary without replicas.").effective(),
             flag("cluster-allow-replica-migration", true, "Lets replicas move to primaries without replicas.")

@@ -46,11 +46,12 @@ final class MemoryDirectives {
             flag("lazyfree-lazy-user-del", false, "Makes DEL behave as UNLINK."),
             flag("lazyfree-lazy-user-flush", false, "Makes FLUSHALL, FLUSHDB and SCRIPT FLUSH asynchronous by default."),
             number("undo-flush-seconds", 0, 86_400, 300,
-                    "For how long `granary undo` can bring back the keys that FLUSHALL and FLUSHDB have deleted. The keys do not "
-                            + "count towards `maxmemory`, but the node keeps no more than `maxmemory` of them. It gives them up earlier if "
-                            + "the machine needs their memory. 0 frees them at once.").effective(),
+                    "How long `granary undo` can recover keys deleted by FLUSHALL or FLUSHDB; 0 frees them immediately. They "
+                            + "do not count towards `maxmemory`, but at most that much is retained, and they are freed early "
+                            + "under memory pressure.").effective(),
             flag("activerehashing", true, "Uses idle time to grow hash tables."),
-            flag("activedefrag", true, "Moves data out of partly used pages, and gives these back to the system. Redis's default is `no`.")
+            flag("activedefrag", true, "Enables active defragmentation, which returns partly used pages to the operating system. Redis's "
+                    + "default is `no`.")
                     .effective(),
             size("active-defrag-ignore-bytes", 1, Long.MAX_VALUE, 4 << 20,
                     "The wasted memory below which `activedefrag` does nothing.").effective(),

@@ -13,7 +13,7 @@ import java.util.List;
 final class ObservabilityDirectives {
     static final List<Directive> TABLE = List.of(
             choice("loglevel", "notice",
-                    "The least important messages in the log.", "debug", "verbose", "notice", "warning", "nothing").effective(),
+                    "The minimum severity of log messages.", "debug", "verbose", "notice", "warning", "nothing").effective(),
             of("logfile", FreeText.any(TextRule.PATH), "",
                     "The log file; empty for the standard output. The node opens it again for each line.").fixed().effective(),
             choice("log-format", "redis", "The format of the lines in the log. `legacy` is Valkey's name for `redis`.",

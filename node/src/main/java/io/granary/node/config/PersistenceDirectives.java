@@ -11,10 +11,10 @@ import java.util.List;
 /** The directives about snapshots and the append-only file. */
 final class PersistenceDirectives {
     static final List<Directive> TABLE = List.of(
-            of("dir", new WorkingDirectory(), "./", "The folder with all files of the node.")
+            of("dir", new WorkingDirectory(), "./", "The data directory.")
                     .guarded().effective().keptWhileLoading().ofNode(),
             of("save", new SavePoints(), "3600 1 300 100 60 10000",
-                    "When the node saves a snapshot: after so many seconds, if there were so many changes.").effective(),
+                    "Save points: take an RDB snapshot after this many seconds if there were at least this many changes.").effective(),
             of("dbfilename", FreeText.any(TextRule.SNAPSHOT_NAME), "dump.rdb", "The name of the RDB file.")
                     .guarded().effective().ofNode(),
             flag("stop-writes-on-bgsave-error", true, "Refuses writes after the last snapshot has failed.").effective(),
@@ -32,12 +32,13 @@ final class PersistenceDirectives {
             size("loading-process-events-interval-bytes", 1024, Integer.MAX_VALUE, 2 << 20,
                     "The size up to which a replica loads a snapshot from its primary without answering LOADING.")
                     .hidden().effective().ofNode(),
-            flag("appendonly", false, "Writes every change to the append-only file.").keptWhileLoading().effective(),
+            flag("appendonly", false, "Enables AOF persistence, which logs every change to the "
+                    + "append-only file.").keptWhileLoading().effective(),
             of("appendfilename", FreeText.any(TextRule.LOG_NAME), "appendonly.aof",
-                    "The beginning of the names of the append-only files.").fixed().effective(),
+                    "The file name prefix of the append-only files.").fixed().effective(),
             of("appenddirname", FreeText.any(TextRule.LOG_FOLDER), "appendonlydir",
-                    "The folder of the append-only files in `dir`.").fixed().effective(),
-            choice("appendfsync", "everysec", "When the node syncs the append-only file to disk.", "everysec", "always", "no")
+                    "The subdirectory of `dir` for the append-only files.").fixed().effective(),
+            choice("appendfsync", "everysec", "The fsync policy of the append-only file.", "everysec", "always", "no")
                     .effective(),
             flag("no-appendfsync-on-rewrite", false,
                     "Does not sync the append-only file while the node writes a snapshot or a new base.").effective(),
@@ -46,8 +47,8 @@ final class PersistenceDirectives {
             size("auto-aof-rewrite-min-size", 0, Long.MAX_VALUE, 64 << 20,
                     "The minimum size at which the node rewrites the append-only file.").effective(),
             flag("aof-load-truncated", true, "Loads an append-only file whose last command is incomplete.").effective(),
-            flag("skip-damaged-values", false, "Loads an RDB without its damaged values, and an append-only file "
-                    + "without the writes that fail. The log names the keys.").effective().ofNode(),
+            flag("skip-damaged-values", false, "Skips corrupt values in an RDB file, and failing writes in an "
+                    + "append-only file, and logs their keys.").effective().ofNode(),
             flag("aof-use-rdb-preamble", true, "Writes the base of the append-only file as an RDB instead of commands.")
                     .effective(),
             flag("aof-timestamp-enabled", false, "Writes timestamps to the append-only file.").effective(),

@@ -29,17 +29,15 @@ final class ReplicationDirectives {
                     "The number of waiting replicas at which a full sync starts at once; 0 for no number.").effective(),
             Directive.of("repl-diskless-load",
                     new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled", "auto"), "auto",
-                    "How a replica takes a full sync. `auto`: as `swapdb` if the size that the primary announces fits into "
-                            + "`memory-limit` beside the old data, or if there is no limit; otherwise as `disabled`. "
-                            + "`swapdb`: it loads in memory beside the old data, which it "
-                            + "serves until the new are complete; needs the memory of both. `disabled`: it stores the "
-                            + "snapshot in a file in `dir`, serving the old data meanwhile, and reads it "
-                            + "through; when it is whole and fits into memory, it replaces the data and the files of the node, "
-                            + "and is loaded, while a failover waits and clients get "
-                            + "`-LOADING`; needs the memory of one, and disk space. `on-empty-db`: as `disabled`, but a "
-                            + "replica without keys loads at once, without a file. A snapshot that breaks off, is damaged "
-                            + "or holds what this version does not have leaves the old data as they are, whatever is "
-                            + "chosen. So Valkey's `flush-before-load` means `disabled`.").effective().keptWhileLoading(),
+                    "How a replica loads a full sync. `swapdb` loads into memory while serving the old "
+                            + "data, and needs memory for both. `disabled` needs disk space instead: it "
+                            + "saves the snapshot in `dir` while serving the old data, checks that it is "
+                            + "complete and fits in memory, and then replaces the data and files; during "
+                            + "the load, clients get `-LOADING` and a failover waits. `on-empty-db` is "
+                            + "`disabled`, except that an empty replica loads directly. `auto` is "
+                            + "`swapdb` if both copies fit in `memory-limit` or there is no limit, and "
+                            + "otherwise `disabled`. A truncated, corrupt or unsupported snapshot never "
+                            + "destroys the old data, so Valkey's `flush-before-load` means `disabled`.").effective().keptWhileLoading(),
             number("repl-ping-replica-period", 1, Integer.MAX_VALUE, 10,
                     "Seconds between pings of a primary to its replicas.").alias("repl-ping-slave-period").effective(),
             number("repl-timeout", 1, Integer.MAX_VALUE, 60,
@@ -52,8 +50,8 @@ final class ReplicationDirectives {
                     "The minimum size of the replication backlog for replicas that reconnect. "
                             + "The default grows with [the memory](limits.md#replicas).").effective(),
             number("repl-throttle-lag", 0, Integer.MAX_VALUE, 100,
-                    "Milliseconds that an advancing replica may be behind before its primary "
-                            + "[slows the writers down](limits.md#replicas); 0 for never.").effective(),
+                    "The replication lag in milliseconds above which a primary [throttles writes](limits.md#replicas) for a "
+                            + "replica that is making progress; 0 for never.").effective(),
             size("parallel-apply-bytes", 0, 128 << 10, 32 << 10,
                     "With several event loops, a replica in cluster mode applies so many bytes of waiting writes on several cores. "
                             + "0 turns this off, and also lets one thread load snapshots.").effective().ofNode(),

@@ -10,11 +10,11 @@ import java.util.List;
 /** The directives about passwords and users. */
 final class SecurityDirectives {
     static final List<Directive> TABLE = List.of(
-            optionalText("requirepass", "The password of the default user, which has all rights.").effective(),
+            optionalText("requirepass", "The password of the default user, which has all permissions.").effective(),
             of("aclfile", FreeText.any(TextRule.PATH), "", "The file with the users.").fixed().effective(),
             number("acllog-max-len", 0, Long.MAX_VALUE, 128, "The maximum number of entries in ACL LOG.").effective(),
             of("user-limit", new UserLimitList(), "",
-                    "What the clients of a user may do on this node: requests per second, and connections. Each line adds a user.")
+                    "A per-user rate limit and connection limit on this node. Each line configures one user.")
                     .effective(),
             choice("acl-pubsub-default", "resetchannels", "The channels of a new user.", "allchannels", "resetchannels")
                     .effective());

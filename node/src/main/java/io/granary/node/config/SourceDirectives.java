@@ -8,7 +8,7 @@ import java.util.List;
 final class SourceDirectives {
     static final List<Directive> TABLE = List.of(
             of("source-drivers", FreeText.any(TextRule.PATH), "drivers",
-                    "The folder with the JDBC drivers for `source`, relative to `dir`.").fixed().effective());
+                    "The directory of JDBC drivers for `source`, relative to `dir`.").fixed().effective());
 
     private SourceDirectives() { }
 }

@@ -15,11 +15,11 @@ final class ThreadDirectives {
                             + "16 MB of Java heap. The default without cluster mode is 1, as in Redis: with more event loops, the "
                             + "commands of two connections may run in another order than they were sent.").fixed().effective(),
             choice("io-transport", "auto",
-                    "The interface of the kernel for sockets (Granary).", "auto", "epoll", "io_uring", "nio")
+                    "The kernel interface for socket I/O (Granary).", "auto", "epoll", "io_uring", "nio")
                     .fixed().effective(),
             flag("rehearsal", true,
-                    "Whether a new process lets the JVM compile its code before clients need it, for at most 30 seconds. `no` also ends a "
-                            + "running rehearsal. The variable `GRANARY_REHEARSAL` sets another default (Granary).").effective());
+                    "Enables JIT warm-up for up to 30 seconds after startup. `no` also stops a running warm-up. The "
+                            + "environment variable `GRANARY_REHEARSAL` overrides the default (Granary).").effective());
 
     private ThreadDirectives() { }
 }

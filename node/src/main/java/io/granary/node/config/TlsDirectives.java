@@ -23,10 +23,9 @@ final class TlsDirectives {
             optionalText("tls-client-key-file-pass", "The password of that private key.").effective().ofNode(),
             file("tls-dh-params-file",
                     "Diffie-Hellman parameters. The node checks the file, but uses the parameters of Java.").ofNode(),
-            file("tls-ca-cert-file", "The trusted authorities (PEM).").ofNode(),
+            file("tls-ca-cert-file", "The trusted CA certificates (PEM).").ofNode(),
             file("tls-ca-cert-dir",
-                    "A folder with the certificates of trusted authorities. The names end with .crt, .pem or .cer, or are "
-                            + "those of `openssl rehash`.").ofNode(),
+                    "A directory of trusted CA certificates, named `*.crt`, `*.pem` or `*.cer`, or as by `openssl rehash`.").ofNode(),
             choice("tls-auth-clients", "yes",
                     "Whether clients need a certificate. With `optional`, only invalid certificates are refused.", "no", "yes",
                     "optional").effective(),

@@ -9,34 +9,34 @@ final class ConfigurationReference {
     private static final String INTRODUCTION = """
             # Configuration
 
-            This page is generated from the table of directives (`io.granary.node.config`). A test compares the two.
+            This page is generated from the directive table (`io.granary.node.config`), and a test keeps it up to date.
 
-            Start a node with `granary-server [file.conf] [--directive value ...] [-]`. The file has the format of redis.conf:
-            one directive in each line, `#` for comments, and `"double"` or `'single'` quotes around values with blanks. Double
-            quotes support `\\n` and `\\xHH`. Names can be in any case. `include` takes a file or a pattern. If a directive
-            appears several times, the last line applies. With `-` the node also reads lines from the standard input. It reads
-            the arguments last. In arguments you can write names with underscores or without dashes, and `true` and `false`
-            for `yes` and `no`. Sizes have units: `1k` is 1000 bytes, `1kb` is 1024 bytes, and also `m`, `mb`, `g` and `gb`.
+            Start a node with `granary-server [file.conf] [--directive value ...] [-]`. The file uses redis.conf syntax: one
+            directive per line, `#` for comments, and `"double"` or `'single'` quotes around values that contain spaces. Double
+            quotes support `\\n` and `\\xHH`. Names are case-insensitive, `include` accepts a file or a glob, and the last occurrence
+            of a directive wins. Sizes take units: `1k` is 1000 bytes and `1kb` is 1024, and likewise for `m`, `mb`, `g` and `gb`.
 
-            Granary knows all directives of redis.conf (Redis 8.0) and valkey.conf (Valkey 9.1). The [last section](#without-effect)
-            lists directives that change nothing here. The node accepts and shows them, and names them in its log when it starts.
-            The column *CONFIG SET* shows whether you can change the value while the node runs. You can change `dir` and
-            `dbfilename` only if `enable-protected-configs` allows it. CONFIG GET shows hidden directives only by their full name.
+            With `-`, the node also reads directives from standard input. Command-line arguments are applied last. They also accept
+            names with underscores or without dashes, and `true` and `false` for `yes` and `no`.
 
-            CONFIG REWRITE writes the values that were changed while the node ran into the configuration file. All other lines
-            stay as they are. So several nodes can share a file, and get their own values, such as `port` and `dir`, as
-            arguments.
+            Granary accepts every directive of redis.conf (Redis 8.0) and valkey.conf (Valkey 9.1). Those in the [last
+            section](#without-effect) can be set and read but have no effect, which the node logs at startup. The *CONFIG SET*
+            column shows whether a value can be changed at runtime; `dir` and `dbfilename` also require `enable-protected-configs`.
+            `CONFIG GET` returns hidden directives only when asked for their full name.
 
-            `source` names a database or a web service from which keys come ([sources](../features/read-through-write-behind.md)).
-            `rename-command` gives a command another name, or removes it with `""`. `user name rule ...` declares a user with
-            the rules of ACL SETUSER. Declare all users either in such lines or in the file of `aclfile`; both take precedence
-            over `requirepass`. Granary refuses the directive `sentinel`.
+            `CONFIG REWRITE` saves only the values that were changed at runtime, and leaves all other lines untouched. Several nodes
+            can therefore share a file and take their own values, such as `port` and `dir`, as arguments.
 
-            JSON, search, Bloom filters and vector sets are built in, so `loadmodule` for them does nothing. The node also starts with the
-            lines for time series and Gears, which it does not have. It refuses other modules. Settings of modules (`search-*`, `bf-*`,
-            `cf-*`, `ts-*`, `json.*`) have no effect unless a table below lists them. The log names these lines.
+            `source` defines a backing store for [read-through and write-behind](../features/read-through-write-behind.md).
+            `rename-command` renames a command, or disables it with `""`. `user name rule ...` declares a user with `ACL SETUSER`
+            rules. Declare users either this way or in the `aclfile`, but not both; either takes precedence over `requirepass`. The
+            `sentinel` directive is rejected.
 
-            A JVM cannot go to the background itself. `bin/granary-server` does it if `daemonize` is `yes`.
+            JSON, search, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are those for
+            time series and Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,
+            `bf-*`, `cf-*`, `ts-*`, `json.*`) have no effect unless they are listed below. Ignored lines are logged.
+
+            A JVM cannot daemonize itself, so the `bin/granary-server` launcher implements `daemonize yes`.
             """;
 
     private ConfigurationReference() { }
@@ -50,7 +50,7 @@ final class ConfigurationReference {
             part.table().stream().filter(directive -> !directive.isEffective()).forEach(ineffective::add);
             if (!effective.isEmpty()) {
                 page.append("\n## ").append(part.title())
-                        .append("\n\n| directive | values | default | CONFIG SET | what it is |\n|---|---|---|---|---|\n");
+                        .append("\n\n| Directive | Values | Default | CONFIG SET | Description |\n|---|---|---|---|---|\n");
                 effective.forEach(directive -> appendRow(page, directive));
             }
         }
