@@ -93,8 +93,7 @@ final class Candidacy {
 
     /** Asks for votes in a new epoch; {@code timesOvertaken} how often in a row elections were overtaken before this one. */
     void ask(int timesOvertaken) {
-        state.currentEpoch++;
-        epoch = state.currentEpoch;
+        epoch = state.beginNextEpoch();
         // the request itself tells the siblings so
         state.failover.standing = true;
         slots = messages.claimsOf(primary);
@@ -103,7 +102,6 @@ final class Candidacy {
         overtakenMs = OVERTAKEN_MS + state.random.nextInt(spreadMs);
         askAgainMs = state.nowMs + pauseMs;
         state.notice("Starting a failover election for epoch " + epoch + ".");
-        state.changedDurably();
         requestVotes(state.nodes());
     }
 
@@ -153,11 +151,11 @@ final class Candidacy {
      * for, or a config epoch that is not smaller than the epoch of the election.
      */
     boolean primaryHasMore() {
-        return primary.configEpoch >= epoch || !slots.containsAll(messages.claimsOf(primary));
+        return primary.configEpoch() >= epoch || !slots.containsAll(messages.claimsOf(primary));
     }
 
     boolean isOvertaken() {
-        return rivalled || state.currentEpoch > epoch;
+        return rivalled || state.currentEpoch() > epoch;
     }
 
     boolean isOver() {

@@ -81,7 +81,7 @@ final class Completeness {
 
     /** A primary that has taken another epoch since it said so has served again, perhaps without this replica. */
     private static boolean hasLostData(Node primary) {
-        return primary.behind && primary.behindEpoch == primary.configEpoch;
+        return primary.behind && primary.behindEpoch == primary.configEpoch();
     }
 
     /**
@@ -89,7 +89,7 @@ final class Completeness {
      */
     private @Nullable CountedReplicas counted(Node primary) {
         CountedReplicas told = state.data.replication().counted();
-        return told != null && told.configEpoch() >= primary.configEpoch ? told : null;
+        return told != null && told.configEpoch() >= primary.configEpoch() ? told : null;
     }
 
     private boolean isPromised(Node primary) {

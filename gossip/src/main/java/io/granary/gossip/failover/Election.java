@@ -216,7 +216,7 @@ public final class Election {
      * would elect a second primary for the rest. So this replica waits until it hears that node ({@link OwnRole#followLeaderOfShard}).
      */
     private boolean hasSuccessor(Node primary) {
-        Node successor = primary.succeededEpoch > primary.configEpoch && !isOrdered() ? role.successorBesideHandOvers(primary) : null;
+        Node successor = primary.succeededEpoch > primary.configEpoch() && !isOrdered() ? role.successorBesideHandOvers(primary) : null;
         if (successor != null) {
             complain(primary, "Node " + successor + " has replaced my master, and I have not heard from it yet.");
         }
@@ -326,12 +326,12 @@ public final class Election {
     private void win(Candidacy won) {
         Node me = state.myself;
         state.notice("Failover election won: I'm the new master.");
-        if (me.configEpoch < won.epoch()) {
-            me.configEpoch = won.epoch();
+        if (me.configEpoch() < won.epoch()) {
+            state.takeConfigEpoch(won.epoch());
             state.notice("configEpoch set to " + won.epoch() + " after successful failover");
         }
         // The old primary may have voted in this epoch. A vote of its successor would be a second one of the same shard.
-        state.lastVoteEpoch = Math.max(state.lastVoteEpoch, won.epoch());
+        state.votedIn(won.epoch());
         unresolved.decided(me, won.epoch());
         end();
         notBeforeMs = 0;

@@ -30,13 +30,13 @@ public final class EpochOrders {
     }
 
     public void bump(long number) {
-        waiting.add(new Order(number, state.myself.configEpoch, state.nowMs + TIMEOUT_MS));
+        waiting.add(new Order(number, state.myself.configEpoch(), state.nowMs + TIMEOUT_MS));
         higher.want();
     }
 
     /** To be called after every input. */
     public void step() {
-        long epoch = state.myself.configEpoch;
+        long epoch = state.myself.configEpoch();
         while (!waiting.isEmpty() && (epoch > waiting.getFirst().epoch || state.nowMs > waiting.getFirst().untilMs)) {
             Order order = waiting.removeFirst();
             state.out.afterSave(new Output.Answer(order.number, (epoch > order.epoch ? "BUMPED " : "STILL ") + epoch, null));

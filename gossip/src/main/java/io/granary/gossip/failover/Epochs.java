@@ -33,12 +33,12 @@ public final class Epochs {
      * epoch.
      */
     public void heard(Node sender, BusHeader header) {
-        if (header.currentEpoch() > state.currentEpoch) {
-            state.currentEpoch = header.currentEpoch();
-            state.changedSoft();
+        if (header.currentEpoch() > state.currentEpoch()) {
+            state.learnCurrentEpoch(header.currentEpoch());
+            state.changed();
         }
-        if (header.configEpoch() > sender.configEpoch) {
-            sender.configEpoch = header.configEpoch();
+        if (header.configEpoch() > sender.configEpoch()) {
+            state.learnConfigEpoch(sender, header.configEpoch());
             state.abandon(sender.slots().minus(header.slots()), true);
             state.learned(true);
         }
@@ -53,24 +53,22 @@ public final class Epochs {
         if (!mayBump()) {
             return false;
         }
-        state.currentEpoch = greatest() + 1;
-        state.myself.configEpoch = state.currentEpoch;
-        state.notice("New configEpoch set to " + state.myself.configEpoch);
-        state.changedDurably();
+        state.takeConfigEpoch(greatest() + 1);
+        state.notice("New configEpoch set to " + state.myself.configEpoch());
         return true;
     }
 
     boolean mayBump() {
-        return !state.handOver.epochBound && (state.myself.configEpoch == 0 || state.myself.configEpoch != greatest());
+        return !state.handOver.epochBound && (state.myself.configEpoch() == 0 || state.myself.configEpoch() != greatest());
     }
 
     private long greatest() {
-        return Math.max(state.currentEpoch, state.greatestConfigEpoch());
+        return Math.max(state.currentEpoch(), state.greatestConfigEpoch());
     }
 
     /** A save begins that holds this node's epoch. */
     public void saving(long generation) {
-        saving.put(generation, state.myself.configEpoch);
+        saving.put(generation, state.myself.configEpoch());
     }
 
     /** A save failed. The epoch in it counts as stored only when a later save succeeds. */
@@ -90,7 +88,7 @@ public final class Epochs {
         saving.headMap(generation, true).clear();
         if (stored.getValue() != state.storedConfigEpoch) {
             state.storedConfigEpoch = stored.getValue();
-            if (state.storedConfigEpoch == state.myself.configEpoch) {
+            if (state.storedConfigEpoch == state.myself.configEpoch()) {
                 state.failover.succeeded = null;
             }
             messages.broadcastClaims();
@@ -127,13 +125,13 @@ public final class Epochs {
      */
     public void partFrom(Node sender, long senderConfigEpoch) {
         Node me = state.myself;
-        if (!me.isPrimary() || !sender.isPrimary() || senderConfigEpoch != me.configEpoch || state.handOver.epochBound) {
+        if (!me.isPrimary() || !sender.isPrimary() || senderConfigEpoch != me.configEpoch() || state.handOver.epochBound) {
             return;
         }
         if (sender.id.compareTo(me.id) <= 0 || state.handOver.imports) {
             return;
         }
-        state.verbose("WARNING: configEpoch collision with node " + sender + " in " + me.configEpoch);
+        state.verbose("WARNING: configEpoch collision with node " + sender + " in " + me.configEpoch());
         higher.wantAfterGrants();
     }
 }

@@ -76,7 +76,7 @@ final class Exclusion {
             return;
         }
         state.keepTicking();
-        if (state.myself.configEpoch <= silentEpoch) {
+        if (state.myself.configEpoch() <= silentEpoch) {
             higher.want();
         } else if (confirmation != null) {
             confirmation.ask();
@@ -105,8 +105,8 @@ final class Exclusion {
         Node me = state.myself;
         if (!wanted || !hasNewEpoch()) {
             confirmation = null;
-        } else if (confirmation == null || askedEpoch != me.configEpoch) {
-            askedEpoch = me.configEpoch;
+        } else if (confirmation == null || askedEpoch != me.configEpoch()) {
+            askedEpoch = me.configEpoch();
             confirmation = new QuorumConfirmation(state, messages, askedEpoch);
             confirmation.ask();
         } else if (confirmation.step()) {
@@ -120,8 +120,8 @@ final class Exclusion {
     private boolean hasNewEpoch() {
         Node me = state.myself;
         return me.isPrimary()
-                && me.configEpoch > state.data.replication().silentEpoch()
-                && me.configEpoch == state.storedConfigEpoch
-                && !UnresolvedElections.bars(me, me.configEpoch);
+                && me.configEpoch() > state.data.replication().silentEpoch()
+                && me.configEpoch() == state.storedConfigEpoch
+                && !UnresolvedElections.bars(me, me.configEpoch());
     }
 }

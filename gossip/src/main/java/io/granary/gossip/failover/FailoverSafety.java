@@ -71,7 +71,7 @@ public final class FailoverSafety {
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.waited |= sender.behind && !behind;
         sender.behind = behind;
-        sender.behindEpoch = sender.configEpoch;
+        sender.behindEpoch = sender.configEpoch();
         if (header.isPrimary() && header.ok() && !behind && header.offset() > 0) {
             sender.servedMs = sender.dataReceivedMs;
             sender.servedOffset = header.offset();

@@ -44,29 +44,28 @@ final class ForgottenClaims {
     void noteFile() {
         Node me = state.myself;
         ofOthers = state.nodes().stream().filter(node -> node != me && node.ownsSlots())
-                .map(node -> new Claim(node.configEpoch, node.slots())).toList();
+                .map(node -> new Claim(node.configEpoch(), node.slots())).toList();
         ownInFile = me.slots();
-        earliestEpoch = me.isPrimary() ? me.configEpoch : state.myConfigEpoch() + 1;
+        earliestEpoch = me.isPrimary() ? me.configEpoch() : state.myConfigEpoch() + 1;
     }
 
     void returned(PingExtension.ReturnedClaim claim) {
         Node me = state.myself;
         long epoch = claim.configEpoch();
-        if (epoch < Math.max(earliestEpoch, me.configEpoch) || hasSuccessor(claim)) {
+        if (epoch < Math.max(earliestEpoch, me.configEpoch()) || hasSuccessor(claim)) {
             return;
         }
         SlotSet slots = withoutLaterOwners(claim);
-        if (slots.isEmpty() || epoch == me.configEpoch && me.slots().containsAll(slots)) {
+        if (slots.isEmpty() || epoch == me.configEpoch() && me.slots().containsAll(slots)) {
             return;
         }
         state.warning("The nodes file is older than my claim of slots " + slots + " in epoch " + epoch
                 + ". I take the claim up again, and neither serve nor vote before most other masters have answered");
-        if (epoch > me.configEpoch || me.isReplica()) {
+        if (epoch > me.configEpoch() || me.isReplica()) {
             // in the later epoch, a claim of slots that this node has given away would beat that of their owner
             state.release(me.slots().minus(slots));
             lead(claim.shard());
-            me.configEpoch = epoch;
-            state.currentEpoch = Math.max(state.currentEpoch, epoch);
+            state.takeConfigEpoch(epoch);
         }
         state.assign(slots, me);
         // perhaps no majority knows the claim, so that the source of an imported slot can still win it back
@@ -83,7 +82,7 @@ final class ForgottenClaims {
     }
 
     private boolean hasSuccessor(PingExtension.ReturnedClaim claim) {
-        return state.nodes().stream().anyMatch(node -> node.configEpoch > claim.configEpoch() && node.shard().equals(claim.shard())
+        return state.nodes().stream().anyMatch(node -> node.configEpoch() > claim.configEpoch() && node.shard().equals(claim.shard())
                 && node.ownsSlots());
     }
 
@@ -93,7 +92,7 @@ final class ForgottenClaims {
             slots = stored.epoch >= claim.configEpoch() ? slots.minus(stored.slots) : slots;
         }
         for (Node owner : state.ownersOf(slots)) {
-            slots = owner.configEpoch > claim.configEpoch() ? slots.minus(owner.slots().minus(state.abandoned())) : slots;
+            slots = owner.configEpoch() > claim.configEpoch() ? slots.minus(owner.slots().minus(state.abandoned())) : slots;
         }
         return slots;
     }

@@ -42,12 +42,11 @@ public final class HigherEpoch {
     /** As {@link #want}, but this node keeps its epoch while a source is about to grant slots in it. */
     public void wantAfterGrants() {
         if (confirmation == null) {
-            reserved = Math.max(state.currentEpoch, state.greatestConfigEpoch()) + 1;
+            reserved = Math.max(state.currentEpoch(), state.greatestConfigEpoch()) + 1;
             boolean rivals = state.nodes().stream().anyMatch(node -> node.primary == state.myself);
-            state.currentEpoch = rivals ? reserved + 1 : reserved;
-            state.changedDurably();
+            state.beginEpoch(rivals ? reserved + 1 : reserved);
             contested = false;
-            confirmation = new QuorumConfirmation(state, messages, state.currentEpoch);
+            confirmation = new QuorumConfirmation(state, messages, state.currentEpoch());
             confirmation.ask();
         }
     }
@@ -78,7 +77,7 @@ public final class HigherEpoch {
      */
     public void step() {
         Node me = state.myself;
-        boolean barred = UnresolvedElections.bars(me, me.configEpoch);
+        boolean barred = UnresolvedElections.bars(me, me.configEpoch());
         contested |= barred;
         boolean bound = state.handOver.epochBound || state.handOver.awaitsGrant && !urgent;
         if (confirmation == null || bound || !state.data.mayChangeClaim() || barred || !confirmation.step()) {
@@ -90,10 +89,9 @@ public final class HigherEpoch {
             return;
         }
         forget();
-        if (me.configEpoch < reserved) {
-            me.configEpoch = reserved;
+        if (me.configEpoch() < reserved) {
+            state.takeConfigEpoch(reserved);
             state.verbose("configEpoch set to " + reserved + ", as a majority agrees");
-            state.changedDurably();
         }
     }
 }

@@ -146,7 +146,7 @@ public final class Lease {
         }
         nextMs = state.nowMs + state.ownerCount() / VOTERS_A_MS;
         answered = false;
-        seenChanges = state.failover.succeeded == null && state.storedConfigEpoch == state.myself.configEpoch ? state.changes() : -1;
+        seenChanges = state.failover.succeeded == null && state.storedConfigEpoch == state.myself.configEpoch() ? state.changes() : -1;
         long untilMs = untilMs();
         if (untilMs != toldMs) {
             toldMs = untilMs;
@@ -183,7 +183,7 @@ public final class Lease {
         }
         if (!me.ownsSlots()) {
             // MIGRATE must not send keys that a successor may have moved
-            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch) ? NO_PLEDGE_MS : Long.MAX_VALUE;
+            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch()) ? NO_PLEDGE_MS : Long.MAX_VALUE;
         }
         if (state.failover.pausedOffset >= 0) {
             return toldMs;

@@ -147,7 +147,7 @@ public final class ManualFailover {
             return;
         }
         awaitsPause = true;
-        askedEpoch = state.currentEpoch;
+        askedEpoch = state.currentEpoch();
         // A paused primary repeats its offset by itself. Another request would make its pause longer.
         if (link != asked) {
             endMs = asked == null ? state.nowMs + TIMEOUT_MS : endMs;

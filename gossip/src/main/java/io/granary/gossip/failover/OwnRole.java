@@ -161,7 +161,7 @@ public final class OwnRole {
         // The old primary may have died before it could tell that these moves are over.
         state.open.importing.keySet().removeIf(slot -> state.owner(slot) == me);
         manual.reset();
-        if (me.configEpoch == state.storedConfigEpoch) {
+        if (me.configEpoch() == state.storedConfigEpoch) {
             messages.broadcastPong();
         } else {
             state.failover.succeeded = predecessor;
@@ -210,8 +210,8 @@ public final class OwnRole {
         Node former = me.primary != null && me.primary.isFailing() ? me.primary : me;
         Node successor = successorBesideHandOvers(former);
         // An UPDATE tells the epoch of a node, but not its shard ID.
-        boolean lostSlots = former == me && me.succeededEpoch > me.configEpoch;
-        if (successor != null && (successor.shardEpoch > former.configEpoch || lostSlots)) {
+        boolean lostSlots = former == me && me.succeededEpoch > me.configEpoch();
+        if (successor != null && (successor.shardEpoch > former.configEpoch() || lostSlots)) {
             state.release(former.slots());
             followSuccessor(successor);
         }
@@ -222,10 +222,10 @@ public final class OwnRole {
         boolean keepsNoOthers = former.isPrimary() && state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots());
         if (keepsNoOthers && !former.ownsSlots() && state.open.mayHaveKeys()) {
             // the shard has only keys of slots that move key by key, so the successor has no slots either
-            return state.nodes().stream().filter(node -> node != former && node.isPrimary() && node.configEpoch > former.configEpoch
+            return state.nodes().stream().filter(node -> node != former && node.isPrimary() && node.configEpoch() > former.configEpoch()
                     && node.shard().equals(former.shard())).findFirst().orElse(null);
         }
-        return keepsNoOthers ? state.successorOf(former, former.configEpoch + 1) : null;
+        return keepsNoOthers ? state.successorOf(former, former.configEpoch() + 1) : null;
     }
 
     /**
@@ -235,7 +235,7 @@ public final class OwnRole {
     public void tellPromotion() {
         if (told != null && state.myself.isPrimary() && !state.data.isBehind()) {
             told = null;
-            state.out.add(new Output.Promote(state.myself.configEpoch));
+            state.out.add(new Output.Promote(state.myself.configEpoch()));
         }
     }
 

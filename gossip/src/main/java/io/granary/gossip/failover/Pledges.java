@@ -100,8 +100,8 @@ public final class Pledges {
     /** Begins to save the claim of a primary if its epoch is new. Returns whether the claim is on disk. */
     private boolean storeClaim(Node primary) {
         SavedClaim claim = claims.get(primary);
-        if (claim == null || claim.epoch != primary.configEpoch) {
-            claim = new SavedClaim(primary.configEpoch, state.out.saveAll());
+        if (claim == null || claim.epoch != primary.configEpoch()) {
+            claim = new SavedClaim(primary.configEpoch(), state.out.saveAll());
             claims.put(primary, claim);
         }
         return state.out.isStored(claim.generation);
@@ -142,7 +142,7 @@ public final class Pledges {
             return true;
         }
         for (Node owner : state.ownersOf(ping.slots().minus(state.abandoned()))) {
-            if (owner != primary && !owner.isPredecessorOf(primary) && owner.configEpoch >= ping.configEpoch()) {
+            if (owner != primary && !owner.isPredecessorOf(primary) && owner.configEpoch() >= ping.configEpoch()) {
                 return false;
             }
         }

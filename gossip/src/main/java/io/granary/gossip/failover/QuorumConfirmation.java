@@ -144,10 +144,10 @@ public final class QuorumConfirmation {
 
     /** A contested primary gets no confirmation, not even its own. */
     private boolean confirms(Node voter) {
-        return voter == state.myself ? !UnresolvedElections.bars(voter, voter.configEpoch) : isGivenBy(voter);
+        return voter == state.myself ? !UnresolvedElections.bars(voter, voter.configEpoch()) : isGivenBy(voter);
     }
 
     private boolean countsAsOwner(Node voter) {
-        return UnresolvedElections.countsAsOwner(voter, given.getOrDefault(voter, voter.configEpoch));
+        return UnresolvedElections.countsAsOwner(voter, given.getOrDefault(voter, voter.configEpoch()));
     }
 }

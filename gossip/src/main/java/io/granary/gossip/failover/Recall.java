@@ -73,8 +73,8 @@ public final class Recall {
             return false;
         }
         return !header.isPrimary()
-                || header.configEpoch() < sender.configEpoch
-                || header.configEpoch() == sender.configEpoch && !header.slots().containsAll(messages.claimsOf(sender));
+                || header.configEpoch() < sender.configEpoch()
+                || header.configEpoch() == sender.configEpoch() && !header.slots().containsAll(messages.claimsOf(sender));
     }
 
     /** Whether the sender may lack a grant that its successor has to inherit. */
@@ -159,7 +159,7 @@ public final class Recall {
         List<Node> voters = others().stream().filter(state.voters::includes).toList();
         boolean majority = state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || answered.contains(node));
         if (majority && answered.containsAll(voters.isEmpty() ? others() : voters)
-                || state.voters.isMajority(reliable::contains, owner -> !UnresolvedElections.bars(owner, owner.configEpoch))) {
+                || state.voters.isMajority(reliable::contains, owner -> !UnresolvedElections.bars(owner, owner.configEpoch()))) {
             return true;
         }
         if (!majority || forgotten.any() && !answered.containsAll(voters)) {

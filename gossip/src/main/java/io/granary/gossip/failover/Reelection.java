@@ -97,7 +97,7 @@ public final class Reelection {
     /** To be called after every input. */
     void step() {
         Node me = state.myself;
-        boolean needed = UnresolvedElections.bars(me, me.configEpoch) || wanted != null && !wonWanted || needsLaterClaim()
+        boolean needed = UnresolvedElections.bars(me, me.configEpoch()) || wanted != null && !wonWanted || needsLaterClaim()
                 || unresolved.isDoubted();
         if (!me.ownsSlots() || !needed || state.failover.successor != null || !state.data.mayServe()
                 || state.handOver.epochBound && state.handOver.rival == null && wanted == null) {
@@ -116,7 +116,7 @@ public final class Reelection {
     /** Whether only a greater epoch protects the open claim of this primary against a silent node of the other side. */
     private boolean needsLaterClaim() {
         Node rival = state.handOver.rival;
-        return rival != null && unresolved.mayHideWinner(rival, state.myself.configEpoch) && !unresolved.isOpenOver(rival);
+        return rival != null && unresolved.mayHideWinner(rival, state.myself.configEpoch()) && !unresolved.isOpenOver(rival);
     }
 
     /**
@@ -135,16 +135,14 @@ public final class Reelection {
             return;
         }
         voters.clear();
-        state.currentEpoch++;
-        long inEpoch = state.currentEpoch;
+        long inEpoch = state.beginNextEpoch();
         epoch = inEpoch;
-        Runnable ownVote = () -> voters.put(state.myself, state.myself.configEpoch);
+        Runnable ownVote = () -> voters.put(state.myself, state.myself.configEpoch());
         if (!state.voters.names(state.myself)) {
             // An owner votes for itself without a condition. That vote is on disk before another node is asked.
             ownVote.run();
-            state.lastVoteEpoch = epoch;
+            state.votedIn(epoch);
         }
-        state.changedDurably();
         String reason = wanted != null ? "Slots " + wanted.slots + " have no owner"
                 : needsLaterClaim() ? "A silent node may have won the slots that I claim" : "A replica of mine was voted for";
         state.notice(reason + ": asking for votes myself in epoch " + epoch + ".");
@@ -164,14 +162,13 @@ public final class Reelection {
 
     private void win() {
         Node me = state.myself;
-        if (UnresolvedElections.bars(me, me.configEpoch)) {
+        if (UnresolvedElections.bars(me, me.configEpoch())) {
             state.out.add(new Output.Reelected(epoch));
         }
-        me.configEpoch = epoch;
+        state.takeConfigEpoch(epoch);
         unresolved.decided(me, epoch);
         epoch = 0;
         wonWanted = wanted != null;
-        state.notice("I stay the master of my slots: configEpoch set to " + me.configEpoch);
-        state.changedDurably();
+        state.notice("I stay the master of my slots: configEpoch set to " + me.configEpoch());
     }
 }

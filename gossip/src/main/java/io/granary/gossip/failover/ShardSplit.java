@@ -37,19 +37,19 @@ public final class ShardSplit {
             state.dropKeys(messages.claimsOf(found));
             state.changedDurably();
             // the ID of a history names its shard
-            state.out.addLast(new Output.Reelected(state.myself.configEpoch));
+            state.out.addLast(new Output.Reelected(state.myself.configEpoch()));
             messages.broadcastPong();
         }
     }
 
     private boolean isSureOfItsSlots() {
         Node me = state.myself;
-        return me.ownsSlots() && state.downReason.isEmpty() && !UnresolvedElections.bars(me, me.configEpoch)
+        return me.ownsSlots() && state.downReason.isEmpty() && !UnresolvedElections.bars(me, me.configEpoch())
                 && !state.handOver.epochBound && state.handOver.claimed.isEmpty();
     }
 
     private boolean leadsBeside(Node node) {
-        return node.isPredecessorOf(state.myself) && node.shardEpoch == node.configEpoch && node.newest != null
+        return node.isPredecessorOf(state.myself) && node.shardEpoch == node.configEpoch() && node.newest != null
                 && !node.isFailing() && !node.behind && !messages.claimsOf(node).isEmpty();
     }
 }

@@ -117,7 +117,7 @@ public final class UnresolvedElections {
         Node node = entry.contestedEpoch() == 0 ? null : state.node(entry.id());
         if (node != null && !node.is(NodeFlag.HANDSHAKE) && entry.contestedEpoch() > of(node).settledEpoch) {
             note(node, entry.contestedEpoch());
-        } else if (node == state.myself && entry.contestedEpoch() >= state.myself.configEpoch) {
+        } else if (node == state.myself && entry.contestedEpoch() >= state.myself.configEpoch()) {
             doubtedMs = state.nowMs;
         }
     }
@@ -155,7 +155,7 @@ public final class UnresolvedElections {
             known.sinceEpoch = node.contestedEpoch == 0 ? epoch : known.sinceEpoch;
             known.notedMs = state.nowMs;
             state.contest(node, epoch);
-            state.currentEpoch = Math.max(state.currentEpoch, epoch);
+            state.learnCurrentEpoch(epoch);
             if (state.myself.ownsSlots() || state.voters.names(state.myself) || node.shard().equals(state.myself.shard())) {
                 state.changedDurably();
             } else {
@@ -194,7 +194,7 @@ public final class UnresolvedElections {
      * candidate's shard stays contested, so that other shards cannot win their elections.
      */
     boolean canBeWon() {
-        return state.voters.isMajority(node -> !node.is(NodeFlag.FAIL) || node.openLink() != null, node -> !bars(node, node.configEpoch));
+        return state.voters.isMajority(node -> !node.is(NodeFlag.FAIL) || node.openLink() != null, node -> !bars(node, node.configEpoch()));
     }
 
     /** To be called after every input, before votes are counted. */
@@ -277,7 +277,7 @@ public final class UnresolvedElections {
         // the search for successors is too slow for each input of a large cluster
         return votes.size() >= state.voters.quorum() && state.voters.isMajority(votes::containsKey, owner -> !departed.mayBackALease()
                 && (countsAsOwner(owner, votes.getOrDefault(owner, NO_OWNER)) || agrees(owner, state.myself, agreedEpoch))
-                && (owner.newest == null || state.successorOf(owner, owner.configEpoch + 1) == null));
+                && (owner.newest == null || state.successorOf(owner, owner.configEpoch() + 1) == null));
     }
 
     /**
@@ -285,7 +285,7 @@ public final class UnresolvedElections {
      * nodes.
      */
     public boolean mayGiveWord() {
-        return (state.voters.names(state.myself) || !bars(state.myself, state.myself.configEpoch)) && tellable();
+        return (state.voters.names(state.myself) || !bars(state.myself, state.myself.configEpoch())) && tellable();
     }
 
     /**

@@ -110,8 +110,7 @@ public final class Votes {
         if (forgetfulSinceMs >= 0 && state.nowMs - forgetfulSinceMs > 2 * state.settings.electionMs() && hasHeardEnough()) {
             forgetfulSinceMs = -1;
             heard.clear();
-            state.lastVoteEpoch = state.currentEpoch;
-            state.changedDurably();
+            state.votedIn(state.currentEpoch());
         }
     }
 
@@ -175,17 +174,16 @@ public final class Votes {
 
     private void grant(Request request) {
         Node candidate = request.candidate;
-        state.lastVoteEpoch = state.currentEpoch;
+        state.votedIn(state.currentEpoch());
         votedFor = candidate;
-        votedInEpoch = state.currentEpoch;
+        votedInEpoch = state.currentEpoch();
         if (candidate.primary != null) {
             noteVote(candidate.primary, candidate);
         }
         lease.agreeTo(candidate, request.header);
-        unresolved.decided(candidate, state.currentEpoch);
-        state.changedDurably();
+        unresolved.decided(candidate, state.currentEpoch());
         request.vote.run();
-        state.notice("Failover auth granted to " + candidate + " for epoch " + state.currentEpoch);
+        state.notice("Failover auth granted to " + candidate + " for epoch " + state.currentEpoch());
     }
 
     /**
@@ -222,7 +220,7 @@ public final class Votes {
         return candidate == votedFor
                 && request.stamp() != null
                 && request.currentEpoch() == votedInEpoch
-                && state.currentEpoch == votedInEpoch
+                && state.currentEpoch() == votedInEpoch
                 && canBeStored();
     }
 
@@ -293,11 +291,11 @@ public final class Votes {
         if (state.out.failure() != null) {
             return "a vote could not be stored: " + state.out.failure();
         }
-        if (request.currentEpoch() < state.currentEpoch) {
-            return "reqEpoch (" + request.currentEpoch() + ") < curEpoch(" + state.currentEpoch + ")";
+        if (request.currentEpoch() < state.currentEpoch()) {
+            return "reqEpoch (" + request.currentEpoch() + ") < curEpoch(" + state.currentEpoch() + ")";
         }
-        if (state.lastVoteEpoch == state.currentEpoch) {
-            return "already voted for epoch " + state.currentEpoch;
+        if (state.lastVoteEpoch() == state.currentEpoch()) {
+            return "already voted for epoch " + state.currentEpoch();
         }
         boolean handsOver = request.has(BusHeader.FORCE_ACK) || state.data.isBehind() && candidate.primary == state.myself;
         long handedOverIn = handsOver ? request.currentEpoch() : 0;
@@ -310,7 +308,7 @@ public final class Votes {
         }
         if (candidate.isPrimary()) {
             // A successor need not own a slot that the candidate claims: it may have given away all that it has inherited.
-            if (state.successorOf(candidate, candidate.configEpoch + 1) != null) {
+            if (state.successorOf(candidate, candidate.configEpoch() + 1) != null) {
                 return "it has a successor";
             }
             boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.ownsSlots();
@@ -332,7 +330,7 @@ public final class Votes {
         }
         // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs
         // Redis or release 0.2, if it has not heard the successor, or if its primary got the remaining slots without a hand-over.
-        if (!primary.ownsSlots() && !ordered && state.successorOf(primary, primary.configEpoch + 1) != null) {
+        if (!primary.ownsSlots() && !ordered && state.successorOf(primary, primary.configEpoch() + 1) != null) {
             return "its master has a successor";
         }
         LastVote last = lastVotes.get(primary);
@@ -406,8 +404,8 @@ public final class Votes {
     private @Nullable String staleClaim(BusHeader request) {
         SlotSet claimed = request.slots().minus(state.abandoned());
         for (Node owner : state.ownersOf(claimed)) {
-            if (owner.configEpoch > request.configEpoch()) {
-                return "slot " + owner.slots().and(claimed).next(0) + " epoch (" + owner.configEpoch + ") > reqEpoch ("
+            if (owner.configEpoch() > request.configEpoch()) {
+                return "slot " + owner.slots().and(claimed).next(0) + " epoch (" + owner.configEpoch() + ") > reqEpoch ("
                         + request.configEpoch() + ")";
             }
         }

@@ -130,15 +130,15 @@ final class Claims {
 
     private void reclaim(OpenHandOver grant) {
         grants.stage(grant, Stage.RECLAIM);
-        state.myself.configEpoch = Math.max(grant.epoch() + 1, state.myself.configEpoch);
-        state.currentEpoch = Math.max(state.currentEpoch, grant.epoch() + 2);
-        state.notice("Taking back slots " + grant.slots() + " in epoch " + state.myself.configEpoch);
+        state.takeConfigEpoch(grant.epoch() + 1);
+        state.beginEpoch(grant.epoch() + 2);
+        state.notice("Taking back slots " + grant.slots() + " in epoch " + state.myself.configEpoch());
         takeBack(grant);
     }
 
     /** Claims the slots of a grant in the config epoch of this node. Also goes on with that after a restart. */
     void takeBack(OpenHandOver grant) {
-        open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch), true);
+        open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch()), true);
     }
 
     private void takenBack(OpenClaim.Outcome outcome) {
@@ -171,7 +171,7 @@ final class Claims {
         boolean unsure = open != null && open.slots().intersects(step.slots())
                 || recovery.slots().intersects(step.slots());
         // The slots are its own by the claim or in a later epoch. The former owner may not know yet that it has lost them.
-        boolean mine = state.myself.configEpoch >= step.epoch() && state.myself.slots().containsAll(step.slots());
+        boolean mine = state.myself.configEpoch() >= step.epoch() && state.myself.slots().containsAll(step.slots());
         // This node may since have granted to another one what it was sure of.
         OpenHandOver granted = grants.open();
         if (unsure || !mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots())) {

@@ -56,7 +56,7 @@ final class GrantRevocation {
         for (Node owner : state.ownersOf(claimed)) {
             // A grant that was only announced says nothing about the epochs of later moves to other shards.
             boolean involved = target == null || owner.shard().equals(target.shard()) || owner.shard().equals(state.myself.shard());
-            if (owner != state.myself && !owner.isPredecessorOf(state.myself) && (!involved || owner.configEpoch > open.epoch())) {
+            if (owner != state.myself && !owner.isPredecessorOf(state.myself) && (!involved || owner.configEpoch() > open.epoch())) {
                 return "slot " + owner.slots().and(claimed).next(0) + " is " + owner + "'s";
             }
         }
@@ -64,7 +64,7 @@ final class GrantRevocation {
     }
 
     private boolean electedBehind(OpenHandOver grant) {
-        return state.myself.configEpoch > grant.epoch() + 1;
+        return state.myself.configEpoch() > grant.epoch() + 1;
     }
 
     private boolean hasSlots(OpenHandOver grant) {

@@ -154,8 +154,8 @@ public final class Grants {
         if (refusal != null) {
             return refusal;
         }
-        state.currentEpoch = Math.max(state.currentEpoch, step.epoch() + 2);
-        state.changedSoft();
+        state.learnCurrentEpoch(step.epoch() + 2);
+        state.changed();
         QuorumConfirmation confirmation = new QuorumConfirmation(state, messages, step.epoch() + 2);
         asking = new Asking(step, confirmation, grants, number, state.nowMs + TIMEOUT_MS);
         state.handOver.granting = told();
@@ -171,16 +171,16 @@ public final class Grants {
         if (target == null || target == me || !target.isPrimary()) {
             return "no such master to give slots to: " + step.target();
         }
-        if (UnresolvedElections.bars(target, target.configEpoch)) {
+        if (UnresolvedElections.bars(target, target.configEpoch())) {
             return "the target may have been replaced";
         }
         if (!me.isPrimary() || step.slots().isEmpty() || !me.slots().containsAll(step.slots())) {
             return "these slots are not mine";
         }
-        if (!state.data.mayChangeClaim() || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch)) {
+        if (!state.data.mayChangeClaim() || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch())) {
             return "this master may have been replaced";
         }
-        return step.epoch() <= me.configEpoch ? HandOvers.EPOCH_TOO_LOW : null;
+        return step.epoch() <= me.configEpoch() ? HandOvers.EPOCH_TOO_LOW : null;
     }
 
     void answered(Node node, BusHeader pong) {
@@ -262,7 +262,7 @@ public final class Grants {
         Node target = state.node(grant.other());
         for (int slot = grant.slots().next(0); slot >= 0; slot = grant.slots().next(slot + 1)) {
             Node owner = state.owner(slot);
-            if (owner == null || state.isAbandoned(slot) || owner == state.myself || owner.configEpoch < grant.epoch() + 2
+            if (owner == null || state.isAbandoned(slot) || owner == state.myself || owner.configEpoch() < grant.epoch() + 2
                     || owner.isPredecessorOf(state.myself) || target != null && owner.shard().equals(target.shard())) {
                 return false;
             }

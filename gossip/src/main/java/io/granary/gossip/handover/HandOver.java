@@ -212,7 +212,7 @@ public final class HandOver {
      */
     public boolean agrees(Node sender, BusHeader ping) {
         boolean same = ping.isPrimary()
-                && sender.configEpoch == ping.configEpoch()
+                && sender.configEpoch() == ping.configEpoch()
                 && sender.slots().minus(state.abandoned()).equals(ping.slots())
                 && state.out.failure() == null;
         return same && (confirmsAsReplica(sender)

@@ -98,7 +98,7 @@ final class Imports {
             imports.put(step.job(), asked);
             state.changedDurably();
         }
-        if (state.myself.configEpoch > source.configEpoch) {
+        if (state.myself.configEpoch() > source.configEpoch()) {
             answer(number, asked);
         } else {
             asked.awaitsGrantUntilMs = 0;
@@ -141,7 +141,7 @@ final class Imports {
             asked.awaitsGrantUntilMs = state.nowMs + GRANT_MS_MAX;
         }
         asked.answered = true;
-        state.out.afterSave(new Output.Answer(number, Long.toString(state.myself.configEpoch), null));
+        state.out.afterSave(new Output.Answer(number, Long.toString(state.myself.configEpoch()), null));
     }
 
     void tick() {
@@ -161,7 +161,7 @@ final class Imports {
     void step() {
         questions.removeIf(question -> {
             Node source = state.node(question.asked.source);
-            boolean greater = source == null || state.myself.configEpoch > source.configEpoch;
+            boolean greater = source == null || state.myself.configEpoch() > source.configEpoch();
             if (greater) {
                 answer(question.number, question.asked);
             }
@@ -186,7 +186,7 @@ final class Imports {
      * to a claim that a majority has. It has a lower epoch than the claim, and gets no greater one. Any other primary gets one here.
      */
     boolean mayAnswer(OperatorRequest.ClaimSlots step) {
-        boolean may = knows(step.job()) || state.myself.configEpoch >= step.epoch() || state.myself.id.equals(step.source());
+        boolean may = knows(step.job()) || state.myself.configEpoch() >= step.epoch() || state.myself.id.equals(step.source());
         if (!may) {
             higher.want();
         }
@@ -206,10 +206,10 @@ final class Imports {
             known.refused = true;
             return "this import is not known here";
         }
-        boolean held = me.configEpoch == step.epoch() && state.storedConfigEpoch == step.epoch() && state.data.mayChangeClaim()
-                && !UnresolvedElections.bars(me, me.configEpoch);
+        boolean held = me.configEpoch() == step.epoch() && state.storedConfigEpoch == step.epoch() && state.data.mayChangeClaim()
+                && !UnresolvedElections.bars(me, me.configEpoch());
         known.refused = !held;
-        return held ? null : "the epoch is " + me.configEpoch + " now";
+        return held ? null : "the epoch is " + me.configEpoch() + " now";
     }
 
     void forget(String job) {

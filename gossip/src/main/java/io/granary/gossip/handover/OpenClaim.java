@@ -105,7 +105,7 @@ final class OpenClaim {
     }
 
     OpenHandOver record() {
-        return new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch);
+        return new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch());
     }
 
     void answered(Node node, BusHeader pong) {
@@ -223,12 +223,12 @@ final class OpenClaim {
     private boolean isSafe(QuorumConfirmation question) {
         Node me = state.myself;
         // the epoch is a later one if this node was elected anew
-        return me.configEpoch >= epoch
-                && state.storedConfigEpoch == me.configEpoch
-                && !UnresolvedElections.bars(me, me.configEpoch)
+        return me.configEpoch() >= epoch
+                && state.storedConfigEpoch == me.configEpoch()
+                && !UnresolvedElections.bars(me, me.configEpoch())
                 && state.data.mayChangeClaim()
                 && !unresolved.isOpenOver(rival)
-                && !unresolved.mayHideWinner(rival, me.configEpoch)
+                && !unresolved.mayHideWinner(rival, me.configEpoch())
                 && question.step(formerOwners());
     }
 

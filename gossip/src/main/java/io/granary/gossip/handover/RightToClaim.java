@@ -24,12 +24,12 @@ final class RightToClaim {
     private boolean isSources(Node owner, OperatorRequest.ClaimSlots step) {
         Node source = state.node(step.source());
         return owner == source || source != null && owner.shard().equals(source.shard())
-                && owner.configEpoch < Math.max(step.epoch(), step.sourceEpoch());
+                && owner.configEpoch() < Math.max(step.epoch(), step.sourceEpoch());
     }
 
     /** Whether the owner is the target that this node has replaced without the slots. Its claim can reach no majority in that epoch. */
     private boolean isReplacedTarget(Node owner, OperatorRequest.ClaimSlots step) {
-        return owner.isPredecessorOf(state.myself) && owner.configEpoch <= step.epoch();
+        return owner.isPredecessorOf(state.myself) && owner.configEpoch() <= step.epoch();
     }
 
     /**

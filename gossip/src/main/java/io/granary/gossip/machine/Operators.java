@@ -154,7 +154,7 @@ final class Operators {
             case OperatorRequest.Forget forget -> forget(forget.id());
             case OperatorRequest.SetConfigEpoch set -> setConfigEpoch(set.epoch());
             case OperatorRequest.BumpEpoch _ ->
-                new Outcome((epochs.bump() ? "BUMPED " : "STILL ") + state.myself.configEpoch, null);
+                new Outcome((epochs.bump() ? "BUMPED " : "STILL ") + state.myself.configEpoch(), null);
             case OperatorRequest.Reset reset -> reset(reset.hard());
             case OperatorRequest.SaveConfig _ -> saved();
             case OperatorRequest.CountFailureReports count -> countFailureReports(count.id());
@@ -270,11 +270,10 @@ final class Operators {
         if (state.nodes().size() > 1) {
             return error("The user can assign a config epoch only when the node does not know any other node.");
         }
-        if (state.myself.configEpoch != 0) {
+        if (state.myself.configEpoch() != 0) {
             return error("Node config epoch is already non-zero");
         }
-        state.myself.configEpoch = epoch;
-        state.currentEpoch = Math.max(state.currentEpoch, epoch);
+        state.takeConfigEpoch(epoch);
         state.notice("configEpoch set to " + epoch + " via CLUSTER SET-CONFIG-EPOCH");
         return saved();
     }
@@ -298,9 +297,7 @@ final class Operators {
         boolean named = state.voters.names(state.myself);
         voters.reset();
         if (hard || named) {
-            state.currentEpoch = 0;
-            state.lastVoteEpoch = 0;
-            state.myself.configEpoch = 0;
+            state.resetEpochs();
             state.notice("configEpoch set to 0 via CLUSTER RESET HARD");
             state.rename(state.myself, NodeId.random(state.random));
             state.myself.shard(NodeId.randomHex(state.random));

@@ -382,7 +382,7 @@ final class Reception {
 
     /** Whether a replica of Granary names an earlier config epoch of its primary than this node knows. */
     private boolean hasMissedEpoch(Node primary, BusHeader header) {
-        return header.stamp() != null && primary != state.myself && primary.ownsSlots() && header.configEpoch() < primary.configEpoch;
+        return header.stamp() != null && primary != state.myself && primary.ownsSlots() && header.configEpoch() < primary.configEpoch();
     }
 
     private void gossip(Node sender, GossipEntry entry) {

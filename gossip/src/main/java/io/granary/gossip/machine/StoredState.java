@@ -48,7 +48,7 @@ final class StoredState {
         Map<NodeId, Long> contested = new HashMap<>();
         state.contested().forEach(node -> contested.put(node.id, node.contestedEpoch));
         return new NodesFile(
-                entries, migrating, importing, state.currentEpoch, state.lastVoteEpoch, contested, handOver.stored(),
+                entries, migrating, importing, state.currentEpoch(), state.lastVoteEpoch(), contested, handOver.stored(),
                 state.abandoned(), grants.stored(), unconfirmed.stored(), state.data.isNewcomer(), voters.stored());
     }
 
@@ -67,7 +67,7 @@ final class StoredState {
                 node.primary == null ? null : node.primary.id,
                 node.pingSentMs,
                 node.meeting ? 0 : node.pongReceivedMs,
-                node.configEpoch,
+                node.configEpoch(),
                 node == state.myself || node.openLink() != null,
                 node.slots());
     }
@@ -105,8 +105,7 @@ final class StoredState {
             }
         });
         state.storedConfigEpoch = own.configEpoch();
-        state.currentEpoch = file.currentEpoch();
-        state.lastVoteEpoch = file.lastVoteEpoch();
+        state.loadEpochs(file.currentEpoch(), file.lastVoteEpoch());
         if (file.newcomer()) {
             state.data.becomeNewcomer();
         }
@@ -135,7 +134,7 @@ final class StoredState {
         node.hostname = entry.hostname();
         node.humanName = entry.humanName();
         node.zone = entry.zone();
-        node.configEpoch = entry.configEpoch();
+        state.loadConfigEpoch(node, entry.configEpoch());
         node.pingSentMs = entry.pingSentMs();
         node.pongReceivedMs = entry.pongReceivedMs();
         node.meeting = node != state.myself && entry.pongReceivedMs() == 0;

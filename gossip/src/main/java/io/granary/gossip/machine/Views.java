@@ -65,7 +65,7 @@ final class Views {
                 migrating,
                 importing,
                 state.downReason,
-                state.currentEpoch,
+                state.currentEpoch(),
                 state.ownerCount(),
                 linkViews(),
                 messages.counts(),
@@ -115,7 +115,7 @@ final class Views {
     private NodeView view(Node node) {
         NodeView before = shown.get(node);
         NodeId primary = node.primary == null ? null : node.primary.id;
-        long configEpoch = node.primary == null ? node.configEpoch : node.primary.configEpoch;
+        long configEpoch = node.primary == null ? node.configEpoch() : node.primary.configEpoch();
         boolean linked = node == state.myself || node.openLink() != null;
         if (before != null
                 && before.configEpoch() == configEpoch

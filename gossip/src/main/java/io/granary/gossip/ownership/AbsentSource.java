@@ -37,7 +37,7 @@ public final class AbsentSource {
     /** To be called after every input. */
     public void step() {
         Node me = state.myself;
-        boolean contested = UnresolvedElections.bars(me, me.configEpoch);
+        boolean contested = UnresolvedElections.bars(me, me.configEpoch());
         wasContested |= contested;
         if (state.isSource() && !me.ownsSlots() && (lostClosedSlots || wasContested && replicas.stream().anyMatch(this::hasLeft))) {
             state.notice("The moves of this node have ended in its absence: its keys are out of date");

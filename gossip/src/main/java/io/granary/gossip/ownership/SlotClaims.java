@@ -98,7 +98,7 @@ public final class SlotClaims {
         Node mine = me.isPrimary() ? me : me.primary;
         SlotSet before = claimer.slots();
         state.abandon(before.minus(slots), true);
-        boolean outdated = epoch < claimer.configEpoch;
+        boolean outdated = epoch < claimer.configEpoch();
         if (!outdated) {
             state.abandon(before.and(slots), false);
         }
@@ -119,7 +119,7 @@ public final class SlotClaims {
         gain.succeeded.forEach(owner -> state.succeeds(claimer, owner));
         store(gain);
         if (mine != null && gain.fromMine > 0 && !gain.reopened) {
-            if (predecessor == me && mine == me && epoch > me.configEpoch) {
+            if (predecessor == me && mine == me && epoch > me.configEpoch()) {
                 state.release(me.slots());
             }
             lost(claimer, mine, slots.size() == gain.fromMine);
@@ -142,7 +142,7 @@ public final class SlotClaims {
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
     private SlotSet better(SlotSet slots, Node owner, Node claimer, long epoch) {
-        return owner.configEpoch < epoch
+        return owner.configEpoch() < epoch
                 ? slots
                 : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.stepDown(slots, claimer, epoch));
     }
@@ -239,8 +239,8 @@ public final class SlotClaims {
     public void correct(Link link, Node claimant, long epoch, SlotSet slots) {
         SlotSet disputed = slots.minus(claimant.slots()).minus(state.abandoned());
         for (Node owner : state.ownersOf(disputed)) {
-            boolean stored = owner != state.myself || owner.configEpoch == state.storedConfigEpoch;
-            if (owner.configEpoch > epoch && stored) {
+            boolean stored = owner != state.myself || owner.configEpoch() == state.storedConfigEpoch;
+            if (owner.configEpoch() > epoch && stored) {
                 state.verbose("Node " + claimant + " has old slots configuration, sending an UPDATE message about " + owner);
                 messages.update(link, owner);
             }
@@ -250,17 +250,17 @@ public final class SlotClaims {
     /** A node has sent an UPDATE: it knows a newer owner of slots that this node or another one has claimed. */
     public void updated(BusMessage.Update update) {
         Node node = state.node(update.node());
-        if (node == null || node == state.myself || node.configEpoch > update.configEpoch()) {
+        if (node == null || node == state.myself || node.configEpoch() > update.configEpoch()) {
             return;
         }
-        if (node.configEpoch == update.configEpoch()) {
+        if (node.configEpoch() == update.configEpoch()) {
             moreClaimed(node, update);
             return;
         }
         Node predecessor = node.primary;
         promote(node);
-        node.configEpoch = update.configEpoch();
-        state.currentEpoch = Math.max(state.currentEpoch, node.configEpoch);
+        state.learnConfigEpoch(node, update.configEpoch());
+        state.learnCurrentEpoch(update.configEpoch());
         state.changedDurably();
         claimed(node, update.configEpoch(), update.slots(), predecessor);
     }
@@ -299,9 +299,9 @@ public final class SlotClaims {
         }
         if (node.isPrimary()) {
             Node successor = primary != null && primary.shard().equals(node.shard()) ? primary : null;
-            if (successor != null && node.configEpoch > epoch) {
+            if (successor != null && node.configEpoch() > epoch) {
                 state.notice("Ignore stale message from " + node + ": it speaks of epoch " + epoch
-                        + ", but its epoch is " + node.configEpoch);
+                        + ", but its epoch is " + node.configEpoch());
                 return;
             }
             if (successor != null) {
@@ -311,7 +311,7 @@ public final class SlotClaims {
             }
             // This node took its slots when it was elected. It would take any other slots away from their owners. The slots
             // that a replica names for its primary do not count if this node knows a newer epoch of that primary.
-            SlotSet claimed = primary != null && epoch < primary.configEpoch ? SlotSet.EMPTY : header.slots();
+            SlotSet claimed = primary != null && epoch < primary.configEpoch() ? SlotSet.EMPTY : header.slots();
             leave(node, successor != state.myself ? successor : null, claimed);
             state.becomes(node, NodeFlag.REPLICA);
             state.changedDurably();
@@ -349,8 +349,8 @@ public final class SlotClaims {
      * told that it owns them in this epoch.
      */
     private void newEpoch(Node primary, BusHeader header) {
-        if (header.configEpoch() > primary.configEpoch && primary != state.myself) {
-            primary.configEpoch = header.configEpoch();
+        if (header.configEpoch() > primary.configEpoch() && primary != state.myself) {
+            state.learnConfigEpoch(primary, header.configEpoch());
             state.abandon(primary.slots().minus(header.slots()), true);
         }
     }

@@ -76,11 +76,11 @@ public final class SlotMoves {
         if (owner == null || owner == state.myself || !state.open.importing.containsKey(slot)) {
             return false;
         }
-        if (state.myself.configEpoch <= owner.configEpoch) {
+        if (state.myself.configEpoch() <= owner.configEpoch()) {
             higher.want();
         }
-        return state.storedConfigEpoch <= owner.configEpoch || !state.data.mayServe()
-                || UnresolvedElections.bars(state.myself, state.myself.configEpoch);
+        return state.storedConfigEpoch <= owner.configEpoch() || !state.data.mayServe()
+                || UnresolvedElections.bars(state.myself, state.myself.configEpoch());
     }
 
     /** See {@link UnconfirmedClaims#awaitMajority}. */

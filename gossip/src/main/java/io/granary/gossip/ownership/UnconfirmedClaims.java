@@ -193,7 +193,7 @@ public final class UnconfirmedClaims {
                 asked.add(slot);
             }
         });
-        if (!asked.isEmpty() && state.open.unstored.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch) {
+        if (!asked.isEmpty() && state.open.unstored.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch()) {
             askedMs = state.nowMs;
             boolean quorum = state.settings.replicas().writeQuorum();
             passesOn = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.ownsSlots());

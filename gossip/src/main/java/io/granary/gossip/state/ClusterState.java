@@ -49,13 +49,13 @@ public final class ClusterState {
     public long startedMs;
 
     /** The greatest epoch that was heard of. */
-    public long currentEpoch;
+    private long currentEpoch;
 
     /** The config epoch of this node that is stored on disk. Other nodes are told only this one. */
     public long storedConfigEpoch;
 
     /** The epoch of the last vote granted. */
-    public long lastVoteEpoch;
+    private long lastVoteEpoch;
 
     /** Why the cluster does not serve commands; empty if it does. */
     public String downReason = "the node has just started";
@@ -134,7 +134,7 @@ public final class ClusterState {
      * from the new one.
      */
     public void succeeds(Node successor, Node predecessor) {
-        predecessor.succeededEpoch = successor.configEpoch;
+        predecessor.succeededEpoch = successor.configEpoch();
         if (successor != myself) {
             open.replace(predecessor, successor);
         }
@@ -163,7 +163,7 @@ public final class ClusterState {
     /** Another node that leads the shard of a node, in this epoch or a later one; null if there is none. */
     public @Nullable Node successorOf(Node former, long epoch) {
         for (Node node : nodes()) {
-            if (node.configEpoch >= epoch && node != former && node.ownsSlots() && node.shard().equals(former.shard())) {
+            if (node.configEpoch() >= epoch && node != former && node.ownsSlots() && node.shard().equals(former.shard())) {
                 return node;
             }
         }
@@ -282,10 +282,76 @@ public final class ClusterState {
         return owners().size();
     }
 
+    public long currentEpoch() {
+        return currentEpoch;
+    }
+
+    public long lastVoteEpoch() {
+        return lastVoteEpoch;
+    }
+
+    /** Raises the current epoch to one that another node knows. It is saved with the next tick. */
+    public void learnCurrentEpoch(long epoch) {
+        currentEpoch = Math.max(currentEpoch, epoch);
+        out.saveSoon();
+    }
+
+    /** Raises the config epoch of another node. It is saved with the next tick. */
+    public void learnConfigEpoch(Node other, long epoch) {
+        if (other == myself) {
+            throw new IllegalArgumentException("this node takes its own config epoch");
+        }
+        other.configEpoch(Math.max(other.configEpoch(), epoch));
+        out.saveSoon();
+    }
+
+    /** Raises the current epoch by this node's own decision, and saves at once. */
+    public void beginEpoch(long epoch) {
+        currentEpoch = Math.max(currentEpoch, epoch);
+        changedDurably();
+    }
+
+    /** As {@link #beginEpoch}, by one. Returns the new epoch. */
+    public long beginNextEpoch() {
+        beginEpoch(currentEpoch + 1);
+        return currentEpoch;
+    }
+
+    /** Raises this node's config epoch, and the current epoch with it, and saves at once. */
+    public void takeConfigEpoch(long epoch) {
+        myself.configEpoch(Math.max(myself.configEpoch(), epoch));
+        beginEpoch(epoch);
+    }
+
+    /** Raises the epoch of the last vote, and saves at once. */
+    public void votedIn(long epoch) {
+        lastVoteEpoch = Math.max(lastVoteEpoch, epoch);
+        changedDurably();
+    }
+
+    /** Only for the values of the nodes file, which need no save. */
+    public void loadEpochs(long current, long lastVote) {
+        currentEpoch = current;
+        lastVoteEpoch = lastVote;
+    }
+
+    /** As {@link #loadEpochs}. */
+    public void loadConfigEpoch(Node node, long epoch) {
+        node.configEpoch(epoch);
+    }
+
+    /** CLUSTER RESET is the only way to lower the epochs of a running node. The node must also take a new ID. */
+    public void resetEpochs() {
+        currentEpoch = 0;
+        lastVoteEpoch = 0;
+        myself.configEpoch(0);
+        changedDurably();
+    }
+
     public long greatestConfigEpoch() {
         long greatest = 0;
         for (Node node : nodes()) {
-            greatest = Math.max(greatest, node.configEpoch);
+            greatest = Math.max(greatest, node.configEpoch());
         }
         return greatest;
     }
@@ -297,7 +363,7 @@ public final class ClusterState {
 
     /** The config epoch under which this node claims its slots: its own, or its primary's. */
     public long myConfigEpoch() {
-        return myself.primary == null ? myself.configEpoch : myself.primary.configEpoch;
+        return myself.primary == null ? myself.configEpoch() : myself.primary.configEpoch();
     }
 
     /** The view has changed. */

@@ -60,7 +60,7 @@ public final class GossipSection {
         if (candidate != null && candidate.newest != null) {
             for (Node node : state.nodes()) {
                 if (node != candidate && node.contestedEpoch == 0 && !node.ownsSlots() && node.shard().equals(candidate.shard())) {
-                    entries.add(entry(node, state.currentEpoch));
+                    entries.add(entry(node, state.currentEpoch()));
                 }
             }
         }

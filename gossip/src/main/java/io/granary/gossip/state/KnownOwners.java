@@ -98,11 +98,11 @@ public final class KnownOwners {
     }
 
     private boolean mayBeTold(Node owner) {
-        return owner != state.myself || owner.configEpoch == state.storedConfigEpoch && state.failover.succeeded == null;
+        return owner != state.myself || owner.configEpoch() == state.storedConfigEpoch && state.failover.succeeded == null;
     }
 
     private long fingerprint(Node owner, SlotSet abandoned) {
-        long[] hash = {mix(mix(0, owner.id.hex().hashCode()), owner.configEpoch)};
+        long[] hash = {mix(mix(0, owner.id.hex().hashCode()), owner.configEpoch())};
         SlotSet unclaimed = owner == state.myself ? state.handOver.untold.plus(state.open.unstored) : abandoned;
         owner.slots().minus(unclaimed).forEachRange((first, end) -> hash[0] = mix(mix(hash[0], first), end));
         return hash[0];

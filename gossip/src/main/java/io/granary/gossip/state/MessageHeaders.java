@@ -41,7 +41,7 @@ final class MessageHeaders {
      */
     BusHeader nextAfterSave(int messageFlags) {
         BusHeader header = next(messageFlags);
-        return header.isPrimary() ? header.with(state.myself.configEpoch) : header;
+        return header.isPrimary() ? header.with(state.myself.configEpoch()) : header;
     }
 
     private BusHeader next(int messageFlags) {
@@ -56,8 +56,8 @@ final class MessageHeaders {
         sequence++;
         return new BusHeader(
                 me.id,
-                state.currentEpoch,
-                primary == null ? Math.min(me.configEpoch, state.storedConfigEpoch) : primary.configEpoch,
+                state.currentEpoch(),
+                primary == null ? Math.min(me.configEpoch(), state.storedConfigEpoch) : primary.configEpoch(),
                 paused ? state.failover.pausedOffset : me.offset,
                 claimsOf(claimant),
                 primary == null ? null : primary.id,

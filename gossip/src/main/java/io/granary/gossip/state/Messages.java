@@ -294,7 +294,7 @@ public final class Messages {
     /** Tells a node who owns slots that it believes to be its own. */
     public void update(Link link, Node owner) {
         if (!owner.claimOnlyAnnounced) {
-            sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch, owner.id, claimsOf(owner)));
+            sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch(), owner.id, claimsOf(owner)));
         }
     }
 
@@ -313,7 +313,7 @@ public final class Messages {
 
     /** Tells a node its own claim. */
     public void returnClaim(Link link, Node owner) {
-        PingExtension claim = new PingExtension.ReturnedClaim(owner.shard(), owner.configEpoch, claimsOf(owner));
+        PingExtension claim = new PingExtension.ReturnedClaim(owner.shard(), owner.configEpoch(), claimsOf(owner));
         sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), List.of(claim)));
     }
 
@@ -335,7 +335,7 @@ public final class Messages {
     /** As {@link #update}, once that is on disk. */
     public void updateAfterSave(Link link, Node owner) {
         sender.sendAfterSave(
-                link, new BusMessage.Update(headers.nextAfterSave(0), owner.configEpoch, owner.id, claimsOf(owner)));
+                link, new BusMessage.Update(headers.nextAfterSave(0), owner.configEpoch(), owner.id, claimsOf(owner)));
     }
 
     // -- the list of voters

@@ -46,7 +46,7 @@ public final class Node {
     /** Of a primary: whether it has had replicas and should have some. */
     public boolean hadReplicas;
 
-    public long configEpoch;
+    private long configEpoch;
 
     /** Its replication offset. */
     public long offset;
@@ -195,6 +195,15 @@ public final class Node {
         eventInterest = "";
         sharedVersion = "";
         askedSequence = 0;
+    }
+
+    public long configEpoch() {
+        return configEpoch;
+    }
+
+    /** Only {@link ClusterState} calls this, and requests the save. */
+    void configEpoch(long epoch) {
+        configEpoch = epoch;
     }
 
     /** Our connection to it if messages can be sent on it now; null otherwise. */

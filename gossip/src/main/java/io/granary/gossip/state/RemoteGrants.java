@@ -162,6 +162,6 @@ public final class RemoteGrants {
     private List<SlotGrant> beforeMyElection(Function<SlotGrant, NodeId> side) {
         Node me = state.myself;
         return byJob.values().stream()
-                .filter(grant -> isOf(side.apply(grant), me.shard()) && me.configEpoch - 2 >= grant.epoch()).toList();
+                .filter(grant -> isOf(side.apply(grant), me.shard()) && me.configEpoch() - 2 >= grant.epoch()).toList();
     }
 }

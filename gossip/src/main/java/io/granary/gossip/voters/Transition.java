@@ -77,7 +77,7 @@ final class Transition {
     /** Whether this node remembers its decisions, and may tell all of them. */
     private boolean mayTeach() {
         Node me = state.myself;
-        boolean tellsOwnShard = me.primary == null ? me.configEpoch == state.storedConfigEpoch : !me.primary.claimOnlyAnnounced;
+        boolean tellsOwnShard = me.primary == null ? me.configEpoch() == state.storedConfigEpoch : !me.primary.claimOnlyAnnounced;
         return list.forced()
                 || state.data.mayVote() && votes.canBeStored() && tellsOwnShard && state.contested().size() <= GossipSection.ENTRIES_LIMIT;
     }
@@ -112,8 +112,7 @@ final class Transition {
         }
         if (list.forced() ? awaited().isEmpty() : taught.speakFor(list.voters())) {
             // the old voters may have elected a node in the current epoch
-            state.currentEpoch++;
-            state.changedDurably();
+            state.beginNextEpoch();
             storedFrom = state.out.saveAll();
             readyMs = state.nowMs + 2 * Pledges.lengthMs(state);
         } else if (taught.takeTurn()) {
