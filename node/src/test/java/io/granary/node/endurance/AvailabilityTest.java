@@ -129,7 +129,9 @@ class AvailabilityTest {
         FolderCopy older = primary.copyFolder();
         shard.start(primary);
         shard.awaitRecovery();
-        await().until(() -> primary.view().isMine(0) || PlayCluster.ask(primary.port(), "CLUSTER", "FAILOVER").isEmpty());
+        if (!primary.view().isMine(0)) {
+            assertThat(PlayCluster.ask(primary.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
+        }
         requireSteadyService();
         replica.terminate();
         SimulatedServer replacement = shard.addMachine(false);
@@ -176,6 +178,17 @@ class AvailabilityTest {
         oracle.forgiveLatestWrite();
         assertThat(oracle.servesWithin(MINUTE_MS / 3)).as("serves while the primary may still boot").isFalse();
         assertThat(oracle.servesWithin(MINUTE_MS / 3)).as("serves").isTrue();
+    }
+
+    @Simulated
+    void withoutAWriteQuorumAReplicaThatHasSeenItselfFallBehindIsNotElected() throws IOException {
+        form(1, "--cluster-promise", "off");
+        assertThat(PlayCluster.ask(replica.port(), "CONFIG", "SET", "masteruser", "unknown", "masterauth", "wrong")).isEqualTo("OK");
+        assertThat(PlayCluster.ask(primary.port(), "CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+        Pause.ms(LONG_OUTAGE_MS);
+        primary.kill(true);
+        Pause.ms(MINUTE_MS / 2);
+        requireOutageUntilAllRun();
     }
 
     private void cutThePowerAndLose(SimulatedServer dead) {
@@ -247,6 +260,17 @@ class AvailabilityTest {
         third.kill(true);
         requireSteadyService();
         cutThePowerAndLose(third);
+        requireOutageUntilAllRun();
+    }
+
+    @Simulated
+    void knownFailureANewPrimaryDiesBeforeItsReplicasHaveConnected() throws IOException {
+        form(2);
+        replica.host().dropHandshakes(true);
+        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
+        await().until(() -> !primary.view().isMine(0));
+        replica.kill(true);
+        replica.host().dropHandshakes(false);
         requireOutageUntilAllRun();
     }
 

@@ -58,6 +58,23 @@ class StraysTest {
     }
 
     @Test
+    void aForgottenSeedRejoinsOnlyItsOwnClusterAndOnlyAfterAStart() {
+        String third = "c".repeat(40);
+        List<NodeView> nodes = new ArrayList<>(view(true).nodes());
+        nodes.add(node(third, "10.0.0.3", true, NodeFlag.PRIMARY));
+        ClusterView view = MadeUpView.of(nodes.getFirst(), nodes, new NodeView[Slot.COUNT], Map.of(), Map.of(), true, 0, 0);
+        Told me = new Told("10.0.0.1", 7000, "", "", "", List.of(new Member(ME, true, 17000, "", false, SlotSet.EMPTY)));
+        SeedReport forgetful = found("10.0.0.2", third);
+
+        assertThat(new Rejoin().strangers(view, List.of(me, found("10.0.0.2", "d".repeat(40))))).as("another cluster").isEmpty();
+        assertThat(new Rejoin().strangers(view, List.of(forgetful))).as("this node is no seed").isEmpty();
+        Rejoin rejoin = new Rejoin();
+        assertThat(rejoin.strangers(view, List.of(me, forgetful))).hasSize(1);
+        assertThat(rejoin.strangers(view, List.of(me, found("10.0.0.2", third, ME)))).isEmpty();
+        assertThat(rejoin.strangers(view, List.of(me, forgetful))).as("forgotten while it runs").isEmpty();
+    }
+
+    @Test
     void aNodeOfAnotherClusterIsNotMet() {
         assertThat(FormationPlan.strays(view(false), List.of(found("10.0.0.3")))).isEmpty();
     }
