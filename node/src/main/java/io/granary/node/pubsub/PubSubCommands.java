@@ -17,11 +17,9 @@ import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.roster.Name;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** SUBSCRIBE, UNSUBSCRIBE and PUBLISH in all their forms. */
 public final class PubSubCommands {
@@ -100,7 +98,7 @@ public final class PubSubCommands {
                     added.set(i);
                     unused -= PubSub.cost(call.request().length(i));
                 }
-                answer(call, subscriber, kind, kind.subscribeWord(), topic.name());
+                subscriber.answer(call.reply(), kind, kind.subscribeWord(), topic.name());
             }
         } catch (MemoryExhaustedException full) {
             added.stream().forEach(i -> subscriber.unsubscribe(topic(call, pubsub, kind, i)));
@@ -127,7 +125,7 @@ public final class PubSubCommands {
                 unsubscribe(call, subscriber, topic(call, pubsub, kind, i));
             }
         } else if (subscriber.oldest(kind) == null) {
-            answer(call, subscriber, kind, kind.unsubscribeWord(), null);
+            subscriber.answer(call.reply(), kind, kind.unsubscribeWord(), null);
         } else {
             for (Topic topic = subscriber.oldest(kind); topic != null; topic = subscriber.oldest(kind)) {
                 unsubscribe(call, subscriber, topic);
@@ -138,7 +136,7 @@ public final class PubSubCommands {
 
     private static void unsubscribe(NodeCall call, Subscriber subscriber, Topic topic) {
         subscriber.unsubscribe(topic);
-        answer(call, subscriber, topic.kind(), topic.kind().unsubscribeWord(), topic.name());
+        subscriber.answer(call.reply(), topic.kind(), topic.kind().unsubscribeWord(), topic.name());
     }
 
     /** The names are copied one at a time. If the longest one cannot be, the command is refused before its first change. */
@@ -154,11 +152,6 @@ public final class PubSubCommands {
 
     private static Topic topic(NodeCall call, PubSub pubsub, TopicKind kind, int argument) {
         return pubsub.topic(kind, call.request().toBytes(argument));
-    }
-
-    private static void answer(NodeCall call, Subscriber subscriber, TopicKind kind, String word, @Nullable Name name) {
-        subscriber.answer(
-                call.reply(), PushText.answer(word, name, subscriber.count(kind), call.session().resp3()));
     }
 
     /** Whether a message goes into the replication log. Messages of the cluster use the bus instead. */

@@ -7,6 +7,8 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the messages for subscribers. RESP3 has a type for them, the push. RESP2 uses an array instead. The rest is the same. */
@@ -14,14 +16,25 @@ final class PushText {
 
     /** The highest length of a frame without its names and texts. */
     private static final int FRAME_BYTES = 96;
+    private static final int LINE_END = ('\r' << 8) | '\n';
+
+    /** The start of a message after its type byte, for each kind. */
+    private static final List<byte[]> MESSAGE_STARTS = Stream.of(TopicKind.values()).map(PushText::messageStart).toList();
 
     private PushText() {}
+
+    private static byte[] messageStart(TopicKind kind) {
+        int elements = kind == TopicKind.PATTERN ? 4 : 3;
+        String word = kind.messageWord();
+        return (elements + "\r\n$" + word.length() + "\r\n" + word + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    }
 
     /** The reply to a subscription command for one name. The name is null if there was no subscription to end. */
     static ByteBuf answer(String word, @Nullable Name name, int subscriptions, boolean resp3) {
         int length = name == null ? 0 : name.bytes().length;
         ByteBuf out = Unpooled.buffer(FRAME_BYTES + length);
-        begin(out, 3, word, resp3);
+        line(out, resp3 ? '>' : '*', 3);
+        bulk(out, word.getBytes(StandardCharsets.US_ASCII));
         if (name != null) {
             bulk(out, name.bytes());
         } else {
@@ -61,20 +74,12 @@ final class PushText {
 
     /** All that stands before the text. */
     private static void head(ByteBuf out, Topic topic, Message message, boolean resp3) {
-        boolean pattern = topic.kind() == TopicKind.PATTERN;
-        begin(out, pattern ? 4 : 3, topic.kind().messageWord(), resp3);
-        if (pattern) {
+        out.writeByte(resp3 ? '>' : '*').writeBytes(MESSAGE_STARTS.get(topic.kind().ordinal()));
+        if (topic.kind() == TopicKind.PATTERN) {
             bulk(out, topic.name().bytes());
         }
         bulk(out, message.channel().bytes());
         line(out, '$', message.length());
-    }
-
-    private static void begin(ByteBuf out, int elements, String word, boolean resp3) {
-        line(out, resp3 ? '>' : '*', elements);
-        line(out, '$', word.length());
-        ByteBufUtil.writeAscii(out, word);
-        lineEnd(out);
     }
 
     private static void bulk(ByteBuf out, byte[] bytes) {
@@ -84,16 +89,15 @@ final class PushText {
     }
 
     private static void line(ByteBuf out, char type, int number) {
-        out.writeByte(type);
         if (number < 10) {
-            out.writeByte('0' + number);
+            out.writeInt((type << 24) | (('0' + number) << 16) | LINE_END);
         } else {
-            out.writeBytes(Integer.toString(number).getBytes(StandardCharsets.ISO_8859_1));
+            out.writeByte(type).writeBytes(Integer.toString(number).getBytes(StandardCharsets.ISO_8859_1));
+            lineEnd(out);
         }
-        lineEnd(out);
     }
 
     private static void lineEnd(ByteBuf out) {
-        out.writeShort('\r' << 8 | '\n');
+        out.writeShort(LINE_END);
     }
 }

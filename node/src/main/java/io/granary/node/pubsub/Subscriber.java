@@ -9,6 +9,7 @@ import io.granary.node.client.Subscriptions;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.roster.Name;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -169,18 +170,25 @@ final class Subscriber implements Subscriptions {
      * messages. A client that wants no replies also gets it, but after the command. A client that has subscribed at another node has its
      * answer.
      */
-    void answer(ReplyWriter reply, ByteBuf push) {
+    void answer(ReplyWriter reply, TopicKind kind, String word, @Nullable Name name) {
         if (session.repeats()) {
-            push.release();
-        } else if (session.replyMode() == ReplyMode.ON) {
-            if (!session.transaction().running()) {
-                writeKept(reply);
-            }
-            reply.raw(push);
-            push.release();
-        } else {
-            keep(push);
+            return;
         }
+        if (session.replyMode() != ReplyMode.ON) {
+            keep(PushText.answer(word, name, count(kind), session.resp3()));
+            return;
+        }
+        if (!kept.isEmpty() && !session.transaction().running()) {
+            writeKept(reply);
+        }
+        reply.push(3);
+        reply.bulk(word);
+        if (name == null) {
+            reply.nullBulk();
+        } else {
+            reply.bulk(name.bytes());
+        }
+        reply.integer(count(kind));
     }
 
     private void writeKept(ReplyWriter reply) {

@@ -7,7 +7,6 @@ import io.granary.slots.roster.Name;
 import io.granary.slots.roster.Roster;
 import io.granary.slots.roster.TableMemory;
 import java.util.BitSet;
-import java.util.Objects;
 
 /**
  * The keys that one client watches for one transaction, stored off-heap. One thread at a time uses it.
@@ -77,11 +76,10 @@ public final class Watcher {
         if (roster.find(name, flag) != NONE) {
             return false;
         }
-        int state = KeyState.of(store, key, nowMs) == KeyState.EXPIRED ? EXPIRED : UNCHANGED;
         long entry = roster.add(name, flag, ENTRY_BYTES);
         memory.setInt(entry + DATABASE, store.database());
         memory.setInt(entry + SLOT, store.slot());
-        memory.setInt(entry + STATE, state);
+        memory.setInt(entry + STATE, isExpired(store, entry, nowMs) ? EXPIRED : UNCHANGED);
         first = OF_CLIENT.add(memory, first, entry);
         size++;
         cost += cost(key);
@@ -110,15 +108,16 @@ public final class Watcher {
     /** Whether a key has expired since WATCH, but was not deleted yet. The locks of all watched keys are held. */
     public boolean hasExpiredKey(long nowMs) {
         for (long entry = first; entry != NONE; entry = OF_CLIENT.next(memory, first, entry)) {
-            if (memory.getInt(entry + STATE) == UNCHANGED) {
-                SlotStore store = store(entry);
-                Name key = Objects.requireNonNull(store.clients().watched()).roster().name(entry);
-                if (KeyState.of(store, key.bytes(), nowMs) == KeyState.EXPIRED) {
-                    return true;
-                }
+            if (memory.getInt(entry + STATE) == UNCHANGED && isExpired(store(entry), entry, nowMs)) {
+                return true;
             }
         }
         return false;
+    }
+
+    private boolean isExpired(SlotStore store, long entry, long nowMs) {
+        Roster roster = store.clients().watchers(memory);
+        return KeyState.of(store, memory.segment(), roster.nameAddress(entry), roster.nameLength(entry), nowMs) == KeyState.EXPIRED;
     }
 
     /**

@@ -24,6 +24,9 @@ public final class Name {
         if (at + Long.BYTES <= bytes.length) {
             return (long) WORD.get(bytes, at);
         }
+        if (bytes.length > Long.BYTES) {
+            return (long) WORD.get(bytes, bytes.length - Long.BYTES) >>> (Byte.SIZE * (at + Long.BYTES - bytes.length));
+        }
         long word = 0;
         for (int i = bytes.length - 1; i >= at; i--) {
             word = (word << Byte.SIZE) | Byte.toUnsignedLong(bytes[i]);

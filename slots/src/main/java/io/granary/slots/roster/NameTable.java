@@ -39,9 +39,9 @@ public final class NameTable {
     }
 
     private boolean hasName(long cell, byte[] bytes) {
-        boolean equal = memory.getInt(cell + LENGTH) == bytes.length;
+        boolean equal = nameLength(cell) == bytes.length;
         for (int at = 0; equal && at < bytes.length; at += Long.BYTES) {
-            equal = memory.getLong(cell + fieldsEnd + at) == Name.word(bytes, at);
+            equal = memory.getLong(nameAddress(cell) + at) == Name.word(bytes, at);
         }
         return equal;
     }
@@ -59,7 +59,7 @@ public final class NameTable {
             memory.setLong(cell + at, 0);
         }
         for (int at = 0; at < bytes.length; at += Long.BYTES) {
-            memory.setLong(cell + fieldsEnd + at, Name.word(bytes, at));
+            memory.setLong(nameAddress(cell) + at, Name.word(bytes, at));
         }
         cells.add(cell, name.hashCode());
         return cell;
@@ -71,10 +71,18 @@ public final class NameTable {
         memory.free(cell);
     }
 
+    long nameAddress(long cell) {
+        return cell + fieldsEnd;
+    }
+
+    int nameLength(long cell) {
+        return memory.getInt(cell + LENGTH);
+    }
+
     /** A copy of a cell's name. */
     public Name name(long cell) {
-        byte[] bytes = new byte[memory.getInt(cell + LENGTH)];
-        MemorySegment.copy(memory.segment(), ValueLayout.JAVA_BYTE, cell + fieldsEnd, bytes, 0, bytes.length);
+        byte[] bytes = new byte[nameLength(cell)];
+        MemorySegment.copy(memory.segment(), ValueLayout.JAVA_BYTE, nameAddress(cell), bytes, 0, bytes.length);
         return new Name(bytes, cells.hash(cell));
     }
 

@@ -116,6 +116,15 @@ public final class Roster {
         return names.name(nameCell(entry));
     }
 
+    /** The position of an entry's name in {@link TableMemory#segment}. */
+    public long nameAddress(long entry) {
+        return names.nameAddress(nameCell(entry));
+    }
+
+    public int nameLength(long entry) {
+        return names.nameLength(nameCell(entry));
+    }
+
     private long nameCell(long entry) {
         return memory.getLong(entry + NAME);
     }
