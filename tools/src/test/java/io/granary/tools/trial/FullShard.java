@@ -257,6 +257,14 @@ final class FullShard {
         firstSlot = count;
     }
 
+    /** The replica loads its own snapshot file, and the primary stays. */
+    void restart() throws IOException {
+        replica.ask("BGSAVE");
+        awaitFiles("rdb_bgsave_in_progress", "rdb_last_bgsave_status");
+        replica.kill();
+        replica.start();
+    }
+
     // ---- their parts ----
 
     void requireAcknowledgedWrites() throws IOException {

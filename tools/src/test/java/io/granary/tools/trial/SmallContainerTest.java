@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -37,7 +38,7 @@ class SmallContainerTest {
     private static final int MB = 1 << 20;
     private static final int CROWD = 3000;
     private static final String ALL = "steady,save,rewrite,many-clients,full-sync,stalled-replica,larger-values,slow-readers,"
-            + "large-requests,flush-and-fill,backup,stalled-target,planned-failover,crash,slot-move";
+            + "large-requests,flush-and-fill,backup,stalled-target,planned-failover,crash,restart,slot-move";
 
     @TempDir
     private Path folder;
@@ -60,7 +61,7 @@ class SmallContainerTest {
     @Test
     @Tag("system")
     void aStoreSurvivesChangesOfItsCluster() throws Exception {
-        play(groups::real, "noeviction", true, "full-sync,planned-failover,crash,slot-move");
+        play(groups::real, "noeviction", true, "full-sync,planned-failover,crash,restart,slot-move");
     }
 
     @Test
@@ -112,6 +113,45 @@ class SmallContainerTest {
         }
     }
 
+    /** The file repeats a change of the values' size within seconds. An index of all vectors does not fit. */
+    @Test
+    @Tag("system")
+    void aNodeRestartsFromItsAppendOnlyFileWithAnIndexThatDoesNotFit() throws Exception {
+        start(1, groups::real, "noeviction", false, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
+        TrialNode node = cluster.nodes().getFirst();
+        node.addSlots(0, Slot.COUNT);
+        awaitUntil(() -> node.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        long documents = node.info("memory").number("maxmemory") / 7500 / 500 * 500;
+        String write = """
+                for i = ARGV[1], ARGV[1] + 499 do
+                    if i % 8 >= tonumber(ARGV[2]) then redis.call('COPY', '{d}', '{d}' .. i, 'REPLACE') end
+                end""";
+        for (int round = 0; round < 3; round++) {
+            node.ask("HSET", "{d}", "v", "AAAA".repeat(1000 + 250 * round));
+            for (int first = 0; first < documents; first += 500) {
+                node.call("EVAL", write, 1, "{d}", first, round);
+                await().pollDelay(Duration.ZERO).atMost(Duration.ofMinutes(1))
+                        .until(() -> node.info("memory").number("mem_budget_gaps") < (long) LIMIT_MB * MB / 16);
+            }
+        }
+        String schema = "SCHEMA" + " v AS %s VECTOR FLAT 6 TYPE FLOAT32 DIM 1500 DISTANCE_METRIC L2".repeat(2).formatted("a", "b");
+        node.ask((Object[]) ("FT.CREATE vectors " + schema).split(" "));
+        requireServiceWithoutIndex(node, documents + 1);
+        node.stop();
+        node.start();
+        requireServiceWithoutIndex(node, documents + 1);
+    }
+
+    private void requireServiceWithoutIndex(TrialNode node, long keys) throws IOException {
+        await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class).failFast("OOM kill", () -> !node.isRunning())
+                .untilAsserted(() -> {
+                    assertThatThrownBy(() -> node.ask("FT.SEARCH", "vectors", "*")).hasMessageContaining("search index does not fit");
+                    node.ask("HSET", "{d}", "small", 1);
+                });
+        assertThat(node.ask("DBSIZE")).isEqualTo(Long.toString(keys));
+        System.out.println("peak MB: " + takePeaksMb());
+    }
+
     private void play(Callable<List<String>> limited, String policy, boolean promise, String names) throws Exception {
         start(FullShard.NODES, limited, policy, promise);
         FullShard shard = new FullShard(cluster, promise, VALUE_BYTES);
@@ -155,11 +195,12 @@ class SmallContainerTest {
         events.put("stalled-target", shard::stalledTarget);
         events.put("planned-failover", shard::plannedFailover);
         events.put("crash", shard::crash);
+        events.put("restart", shard::restart);
         events.put("slot-move", shard::slotMove);
         return events;
     }
 
-    private void start(int nodes, Callable<List<String>> limited, String policy, boolean promise) throws Exception {
+    private void start(int nodes, Callable<List<String>> limited, String policy, boolean promise, String... more) throws Exception {
         List<Program> programs = new ArrayList<>();
         for (int i = 0; i < nodes; i++) {
             List<String> words = new ArrayList<>(limited.call());
@@ -169,9 +210,10 @@ class SmallContainerTest {
                     TestDistribution.built().resolve("bin/granary-server").toString()));
             programs.add(new Program("granary", words));
         }
-        cluster = TrialCluster.startUnformed(programs, NodePorts.next(nodes), folder, FullShard.NODE_TIMEOUT_MS,
+        cluster = TrialCluster.startUnformed(programs, NodePorts.next(nodes), folder, FullShard.NODE_TIMEOUT_MS, Stream.concat(Stream.of(
                 "--maxmemory", "auto", "--maxmemory-policy", policy, "--cluster-promise", promise ? "on" : "off",
-                "--rdbcompression", "no", "--enable-debug-command", "local", "--cluster-require-full-coverage", "no");
+                "--rdbcompression", "no", "--enable-debug-command", "local", "--cluster-require-full-coverage", "no"),
+                Stream.of(more)).toArray(String[]::new));
     }
 
     private static void awaitUntil(Callable<Boolean> done) {
