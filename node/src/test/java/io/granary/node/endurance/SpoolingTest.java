@@ -172,6 +172,8 @@ class SpoolingTest {
         primary.disk().recover();
         DurableCluster.awaitLogged("no memory is left for what writers change", 0);
         cluster.await("the save has failed", () -> primary.ask("INFO", "persistence").contains("rdb_last_bgsave_status:err"));
+        // a replica that was behind at the peak has given way, too, and needs a snapshot
+        configure("rdb-key-save-delay", "0");
         awaitEqualReplica();
     }
 
