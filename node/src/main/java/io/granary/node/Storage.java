@@ -6,6 +6,7 @@ import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.config.Configuration;
+import io.granary.node.process.IndexRoom;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
@@ -89,11 +90,7 @@ record Storage(
         budget.ledger().count(MemoryPart.GAPS, () -> memory.pageBytes() + memory.retainedBytes() - keyspace.clientTables().usedBytes()
                 - keyspace.usedMemory() - keyspace.flushed().bytes() - budget.ledger().bytes(MemoryPart.SNAPSHOT));
         budget.ledger().count(MemoryPart.LOG, history::memoryBytes);
-        // indexes may enter the reserve, so that buffers give way to them
-        memory.fixedRoom(() -> {
-            long room = budget.roomBytes();
-            return room == Long.MAX_VALUE ? room : room + budget.limit().keptBytes();
-        });
+        memory.fixedRoom(new IndexRoom(budget, memory.fixedHeap()::usedBytes)::bytes);
     }
 
     /**

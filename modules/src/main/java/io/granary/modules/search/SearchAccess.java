@@ -3,6 +3,7 @@ package io.granary.modules.search;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.storage.IndexMemory;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Progress;
@@ -66,9 +67,13 @@ final class SearchAccess {
 
     /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */
     static Index upToDate(SlotCall call, int argument, String refusal) {
-        Index index = upToDate(call, argument, refusal, Long.MAX_VALUE);
-        index.requireDocuments();
-        return index;
+        try {
+            Index index = upToDate(call, argument, refusal, Long.MAX_VALUE);
+            index.requireDocuments();
+            return index;
+        } catch (MemoryExhaustedException full) {
+            throw IndexMemory.NO_ROOM.equals(full.getMessage()) ? new CommandException(IndexMemory.NO_ROOM) : full;
+        }
     }
 
     /** As {@link #upToDate}, but returns an index that is not complete if this takes long, or needs more memory than there is. */
