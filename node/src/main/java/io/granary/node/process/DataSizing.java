@@ -100,12 +100,8 @@ public final class DataSizing {
         return ledger.runtimeBytes() + ledger.bytes(MemoryPart.TABLES);
     }
 
-    /** The limit less these bytes, and less the gaps that stay beyond their planned part. */
     private long spaceBytes() {
-        long bytes = limit.bytesOrMax() - fixedBytes();
-        long unplanned = Math.min(settledGapBytes, ledger.bytes(MemoryPart.GAPS)) - Math.max(0, bytes) / GAPS_DIVISOR;
-        // bounded, because evictions make further gaps
-        return bytes - Math.clamp(unplanned, 0, limit.bytes() / LEAST_DIVISOR);
+        return limit.bytesOrMax() - fixedBytes();
     }
 
     private long lastingSpaceBytes() {
@@ -113,6 +109,9 @@ public final class DataSizing {
     }
 
     private long fitting(long pageBytes) {
-        return Math.max(limit.bytes() / LEAST_DIVISOR, pageBytes - pageBytes / GAPS_DIVISOR);
+        long least = limit.bytes() / LEAST_DIVISOR;
+        // bounded, because evictions make further gaps
+        long settled = Math.min(Math.min(settledGapBytes, ledger.bytes(MemoryPart.GAPS)), least);
+        return Math.max(least, pageBytes - Math.max(pageBytes / GAPS_DIVISOR, settled));
     }
 }
