@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
+import io.granary.node.spool.Spools;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
@@ -31,6 +32,7 @@ public final class DiskBudget implements AutoCloseable {
     private static final long SCARCE_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int MEASUREMENTS_IN_MARGIN = 8;
     private static final long SAVE_STEP_BYTES = 256 << 10;
+    private static final long MEMORY_STEP_BYTES = 1 << 20;
 
     /** The append-only file, as the budget sees it. From any thread. */
     public interface AppendedFiles {
@@ -67,6 +69,7 @@ public final class DiskBudget implements AutoCloseable {
     }
 
     private final Disk disk;
+    private final Spools spools;
     private final Configuration configuration;
     private final TextSetting savePoints;
     private final LongSupplier dataBytes;
@@ -80,8 +83,9 @@ public final class DiskBudget implements AutoCloseable {
     private volatile long measuredNanos;
     private volatile long measuredAppendedBytes;
 
-    DiskBudget(Disk disk, Configuration configuration, LongSupplier dataBytes, Clock clock, ExecutorService meter) {
+    DiskBudget(Disk disk, Spools spools, Configuration configuration, LongSupplier dataBytes, Clock clock, ExecutorService meter) {
         this.disk = disk;
+        this.spools = spools;
         this.configuration = configuration;
         this.dataBytes = dataBytes;
         this.clock = clock;
@@ -179,6 +183,9 @@ public final class DiskBudget implements AutoCloseable {
 
         /** The file has reached this length. An exception ends the snapshot. */
         public void grown(long fileBytes) throws IOException {
+            if (fileBytes / MEMORY_STEP_BYTES != bytes / MEMORY_STEP_BYTES) {
+                spools.requireMemoryForFile(MEMORY_STEP_BYTES);
+            }
             bytes = fileBytes;
             AppendedFiles files = appended;
             if (savedFile == null || files == null) {
