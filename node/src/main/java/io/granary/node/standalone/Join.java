@@ -60,6 +60,8 @@ final class Join extends ChannelInboundHandlerAdapter {
     /** Whether the client has closed its side of the connection. It may still read replies. */
     private boolean finished;
     private boolean dismissed;
+    /** Whether this node was the last one that has served the client. */
+    private boolean ownSession;
 
     /** Creates the handler of the client's connection. */
     Join(StandaloneEntrance entrance, Channel client, boolean secured) {
@@ -78,6 +80,7 @@ final class Join extends ChannelInboundHandlerAdapter {
     void goOn(String sessionState, ByteBuf requests, Runnable arrived) {
         state = sessionState;
         onArrival = arrived;
+        ownSession = true;
         keep(requests);
         active = true;
         entrance.begun(this);
@@ -297,7 +300,7 @@ final class Join extends ChannelInboundHandlerAdapter {
         if (upstream != null || refusal != null || !active) {
             return;
         }
-        if (dismissed || entrance.isDraining() || hasAbandonedPop()) {
+        if (dismissed || entrance.isDraining() || hasAbandonedPop() || (ownSession && entrance.endsOwnSessions())) {
             sayFarewell();
             return;
         }
@@ -390,6 +393,7 @@ final class Join extends ChannelInboundHandlerAdapter {
         }
         Channel channel = by.channel();
         state = null;
+        ownSession = false;
         arrived();
         if (first != null) {
             entrance.passed(first.readableBytes());

@@ -82,6 +82,8 @@ public final class StandaloneEntrance implements StandaloneClients {
     private final LongSetting sentinelPort;
     /** Whether Sentinel clients may have come here because this node was the owner. */
     private final AtomicBoolean wasOwner = new AtomicBoolean();
+    /** Whether the server has been unavailable since this node last served a client. A planned change has no such gap. */
+    private volatile boolean outage;
     private volatile boolean draining;
 
     /**
@@ -180,6 +182,7 @@ public final class StandaloneEntrance implements StandaloneClients {
      * @param state the state of a session that another node has begun, or null
      */
     void serve(Channel client, boolean secured, @Nullable String user, @Nullable String state) {
+        outage = false;
         wasOwner.set(true);
         ClientProfile profile = ClientProfile.of(client, clock.unixMs());
         profile.secured(secured);
@@ -307,6 +310,9 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** The owner of the slot may have changed. Ends the joins to the old one, and connects the clients that wait. From any thread. */
     public void look() {
         NodeId id = ownerId();
+        if (id == null) {
+            outage = !isServedHere();
+        }
         joins.forEach(join -> join.ownerIs(id));
         returnSentinelClients();
         prepare();
@@ -334,6 +340,14 @@ public final class StandaloneEntrance implements StandaloneClients {
     public void drain() {
         draining = true;
         loop().execute(() -> joins.forEach(Join::dismiss));
+    }
+
+    /**
+     * Whether the sessions of this node end instead of continuing at the new owner. After an outage, their pops may be so old that the
+     * read timeout of the worker expires while the reply is in transit.
+     */
+    boolean endsOwnSessions() {
+        return outage && owner() != null && pops().atLeastOnce();
     }
 
     boolean isDraining() {

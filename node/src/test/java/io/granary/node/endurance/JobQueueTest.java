@@ -132,6 +132,35 @@ class JobQueueTest {
     }
 
     @Simulated
+    void workersThatLeaveAFormerPrimaryGetTheirLastReplies() {
+        startWithDirectClients();
+        queue.rush();
+        failOver();
+        cluster.await("the former primary forwards", () -> !cluster.p1.ask("INFO", "standalone").contains("standalone_joins:0"));
+        cluster.p1.host().delayMs(10 * DELAY_MS);
+        cluster.await("the workers have left", () -> {
+            queue.rush();
+            return cluster.p1.ask("INFO", "standalone").contains("standalone_joins:0");
+        });
+        assertThat(queue.finish()).as("repeated jobs").isZero();
+    }
+
+    @Simulated
+    void aPrimaryThatWasReplacedDuringAPauseForwardsNoStalePop() {
+        start("at-least-once");
+        try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
+            assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
+            cluster.p1.pauseWhile(() -> {
+                worker.request("BRPOP", "jobs", "1");
+                Pause.ms(OUTAGE_MS);
+                cluster.await("a replica takes over", () -> primary() != cluster.p1);
+            });
+            assertThat(worker.rest()).isEmpty();
+            assertThat(PlayCluster.ask(ports.get(primary()), "LLEN", "jobs")).isEqualTo("1");
+        }
+    }
+
+    @Simulated
     void aPlannedFailoverDeliversAllReplies() {
         startWithClientsAtEachNode();
         atEachNode(_ -> failOver());

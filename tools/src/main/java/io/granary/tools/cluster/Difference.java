@@ -132,11 +132,14 @@ public record Difference(String item, List<Address> nodes) {
         List<Difference> differences = new ArrayList<>();
         for (String name : names) {
             SortedMap<String, List<Address>> byContent = new TreeMap<>();
-            nodes.forEach(node -> byContent.computeIfAbsent(
+            // an older release cannot have a newer directive
+            boolean optional = name.startsWith(SETTING) && !name.equals(SETTING + DIRECTIVE);
+            List<Contents> compared = nodes.stream().filter(node -> !optional || node.items().containsKey(name)).toList();
+            compared.forEach(node -> byContent.computeIfAbsent(
                     Objects.requireNonNullElse(node.items().get(name), ""), _ -> new ArrayList<>()).add(node.address()));
             if (byContent.size() > 1) {
                 List<Address> most = byContent.values().stream().max(Comparator.comparingInt(List::size)).orElseThrow();
-                differences.add(new Difference(ShownName.of(name), nodes.stream().map(Contents::address)
+                differences.add(new Difference(ShownName.of(name), compared.stream().map(Contents::address)
                         .filter(address -> !most.contains(address)).toList()));
             }
         }

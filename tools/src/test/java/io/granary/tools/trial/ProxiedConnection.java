@@ -49,6 +49,7 @@ final class ProxiedConnection {
 
     private void pump(Socket from, Socket to, boolean forward) {
         byte[] piece = new byte[PIECE_BYTES];
+        boolean halfClosed = false;
         try {
             OutputStream out = to.getOutputStream();
             while (true) {
@@ -56,7 +57,15 @@ final class ProxiedConnection {
                 if (forward && length > 0) {
                     recognize(piece, length);
                 }
-                if (!mayPass(forward, length) || length < 0) {
+                if (!mayPass(forward, length)) {
+                    return;
+                }
+                if (length < 0) {
+                    if (forward) {
+                        // as in TCP, a dialler that has closed its side still gets the replies
+                        to.shutdownOutput();
+                        halfClosed = true;
+                    }
                     return;
                 }
                 if (!(forward ? holeForward : holeBackward)) {
@@ -68,7 +77,9 @@ final class ProxiedConnection {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } finally {
-            close();
+            if (!halfClosed) {
+                close();
+            }
         }
     }
 
