@@ -29,7 +29,7 @@ public final class FailoverBench implements Callable<Integer> {
     private static final String[] PROMISE = {
         "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-replica-exclusion", "yes"};
 
-    private enum Trial { KILLED, CUT, PLANNED, SENTINEL_KILLED, SENTINEL_CUT }
+    private enum Trial { KILLED, CUT, PLANNED, SENTINEL_KILLED, SENTINEL_CUT, JOBS }
 
     private enum Row {
         KILLED("killed: seconds until the shard takes writes", "%.2f"),
@@ -39,7 +39,13 @@ public final class FailoverBench implements Callable<Integer> {
         ONE_KILLED("one shard with Sentinels, killed: seconds without writes", "%.2f"),
         ONE_KILLED_LOST("one shard with Sentinels, killed: lost writes", "%.0f"),
         ONE_CUT_OFF("one shard with Sentinels, cut off: seconds without writes", "%.2f"),
-        ONE_CUT_OFF_LOST("one shard with Sentinels, cut off: lost writes", "%.0f");
+        ONE_CUT_OFF_LOST("one shard with Sentinels, cut off: lost writes", "%.0f"),
+        PAUSE_LOST("both replicas pause: lost jobs", "%.0f"),
+        PAUSE_REPEATED("both replicas pause: repeated jobs", "%.0f"),
+        KILL_LOST("killed: lost jobs", "%.0f"),
+        KILL_REPEATED("killed: repeated jobs", "%.0f"),
+        LAG_LOST("killed, replicas 50 ms behind: lost jobs", "%.0f"),
+        LAG_REPEATED("killed, replicas 50 ms behind: repeated jobs", "%.0f");
 
         private final String title;
         private final String format;
@@ -104,6 +110,9 @@ public final class FailoverBench implements Callable<Integer> {
                 if (trials.contains(Trial.SENTINEL_CUT)) {
                     measureOneShard(column, folder.resolve("one-apart"), true);
                 }
+                if (trials.contains(Trial.JOBS)) {
+                    measureJobs(column, folder.resolve("jobs"));
+                }
             } finally {
                 MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
             }
@@ -144,18 +153,41 @@ public final class FailoverBench implements Callable<Integer> {
 
     private void measureOneShard(Column column, Path folder, boolean cut) throws IOException {
         try (WatchedServer server = new WatchedServer(port, folder, timeoutMs, cut)) {
-            if (column.granary()) {
-                server.startWithVoters(column.program(), column.directives().toArray(String[]::new));
-            } else {
-                server.startWithSentinels(column.program());
-            }
-            awaitRehearsals(server.nodes());
+            start(server, column, column.directives());
             for (int i = 0; i < rounds; i++) {
                 SentinelTrials.Outage outage = cut ? SentinelTrials.cutOff(server) : SentinelTrials.kill(server);
                 column.note(cut ? Row.ONE_CUT_OFF : Row.ONE_KILLED, outage.seconds());
                 column.note(cut ? Row.ONE_CUT_OFF_LOST : Row.ONE_KILLED_LOST, (double) outage.lostWrites());
             }
         }
+    }
+
+    /** The column with strong consistency gets all settings of the job queue guide. */
+    private void measureJobs(Column column, Path folder) throws IOException {
+        record Rows(ShardEvent event, Row lost, Row repeated) {}
+        List<Rows> table = List.of(new Rows(ShardEvent.PAUSE_OTHERS, Row.PAUSE_LOST, Row.PAUSE_REPEATED),
+                new Rows(ShardEvent.KILL, Row.KILL_LOST, Row.KILL_REPEATED),
+                new Rows(ShardEvent.KILL_AHEAD_OF_OTHERS, Row.LAG_LOST, Row.LAG_REPEATED));
+        try (WatchedServer server = new WatchedServer(port, folder, timeoutMs, false); JobOracle oracle = new JobOracle(server)) {
+            start(server, column, column.directives().isEmpty() ? List.of() : JobOracle.DIRECTIVES);
+            oracle.start(folder, JobFramework.SIDEKIQ);
+            for (int i = 0; i < rounds; i++) {
+                for (Rows rows : table) {
+                    FrameworkQueue.Outcome outcome = oracle.observe(() -> rows.event().strike(server, 0)).get(JobFramework.SIDEKIQ);
+                    column.note(rows.lost(), outcome.lost());
+                    column.note(rows.repeated(), outcome.repeated());
+                }
+            }
+        }
+    }
+
+    private static void start(WatchedServer server, Column column, List<String> directives) throws IOException {
+        if (column.granary()) {
+            server.startWithVoters(column.program(), directives.toArray(String[]::new));
+        } else {
+            server.startWithSentinels(column.program());
+        }
+        awaitRehearsals(server.nodes());
     }
 
     private static void awaitRehearsals(List<TrialNode> nodes) throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 
 /**
  * Restarts nodes with another program when a script asks for it. The script has the node's address as its argument, and ends when the node
@@ -18,7 +19,7 @@ final class Operator implements AutoCloseable {
     private static final int POLL_MS = 20;
 
     private final TrialCluster cluster;
-    private final Program next;
+    private final Function<TrialNode, Program> next;
     private final Path folder;
     private final List<String> restarts = new CopyOnWriteArrayList<>();
     private final List<String> faults = new CopyOnWriteArrayList<>();
@@ -27,6 +28,10 @@ final class Operator implements AutoCloseable {
     private volatile boolean ended;
 
     Operator(TrialCluster cluster, Program next, Path folder) throws IOException {
+        this(cluster, _ -> next, folder);
+    }
+
+    Operator(TrialCluster cluster, Function<TrialNode, Program> next, Path folder) throws IOException {
         this.cluster = cluster;
         this.next = next;
         this.folder = Files.createDirectories(folder);
@@ -95,7 +100,7 @@ final class Operator implements AutoCloseable {
             return false;
         }
         restarts.add(address);
-        node.startAs(next);
+        node.startAs(next.apply(node));
         return true;
     }
 

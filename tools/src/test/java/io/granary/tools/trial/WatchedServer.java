@@ -38,6 +38,7 @@ final class WatchedServer implements AutoCloseable {
     private final List<Integer> named = new ArrayList<>();
     private final RealSentinels processes = new RealSentinels();
     private @Nullable Network network;
+    private @Nullable TrialCluster cluster;
 
     /**
      * @param timeoutMs after which a silent primary is down
@@ -78,7 +79,7 @@ final class WatchedServer implements AutoCloseable {
             programs.add(new Program(granary.name(), Stream.concat(granary.words().stream(), Stream.of(
                     "--standalone-port", named.getLast().toString(), "--sentinel-port", Integer.toString(sentinel(i).port()))).toList()));
         }
-        TrialCluster cluster = apart ? TrialCluster.startUnformedApart(programs, firstPort, folder, timeoutMs, directives)
+        cluster = apart ? TrialCluster.startUnformedApart(programs, firstPort, folder, timeoutMs, directives)
                 : TrialCluster.startUnformed(programs, firstPort, folder, timeoutMs, directives);
         nodes.addAll(cluster.nodes());
         network = cluster.network();
@@ -95,6 +96,15 @@ final class WatchedServer implements AutoCloseable {
 
     List<TrialNode> nodes() {
         return nodes;
+    }
+
+    /** Only after {@link #startWithVoters}. */
+    TrialCluster cluster() {
+        return Objects.requireNonNull(cluster);
+    }
+
+    int timeoutMs() {
+        return timeoutMs;
     }
 
     Address server(int node) {
@@ -125,6 +135,15 @@ final class WatchedServer implements AutoCloseable {
         try (Connection sentinel = Connection.open(sentinel(0), ASK_MS)) {
             return primary(sentinel);
         }
+    }
+
+    void awaitPrimaryOtherThan(int node) throws IOException {
+        await("no replica takes over", () -> {
+            try (Connection sentinel = Connection.open(sentinel((node + 1) % NODES), ASK_MS)) {
+                int primary = primary(sentinel);
+                return primary >= 0 && primary != node && nodes.get(primary).info("replication").text("role").equals("master");
+            }
+        });
     }
 
     private boolean hasReplicas(int node) throws IOException {
