@@ -1,26 +1,39 @@
 package io.granary.testing;
 
+import static io.granary.testing.EchoProgram.IN_CELERY;
+import static io.granary.testing.EchoProgram.IN_GO;
+import static io.granary.testing.EchoProgram.IN_JAVASCRIPT;
+import static io.granary.testing.EchoProgram.IN_PYTHON;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.tier.Programs;
-import java.io.BufferedReader;
-import java.io.BufferedWriter;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.sync.RedisCommands;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,10 +41,10 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfigurat
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.data.redis.core.ValueOperations;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
-import redis.clients.jedis.exceptions.JedisDataException;
 
 /** The lines with which the page of clients connects an application: no request fails while a killed primary is replaced. */
 @Tag("system")
@@ -39,8 +52,13 @@ import redis.clients.jedis.exceptions.JedisDataException;
 class ClientsPageTest {
 
     private static final Path CLIENTS = Path.of("../docs/operating/clients.md");
+    private static final Pattern BLOCK = Pattern.compile("(?:<!-- client: (\\S+) -->\n)?```\\w+\n(.*?)```", Pattern.DOTALL);
     private static final int KEYS = 20;
     private static final int SECONDS_MAX = 60;
+    /** Includes the compilation of the Go programs. */
+    private static final Duration START_MAX = Duration.ofMinutes(3);
+    /** Half of the minute after which some clients reload the topology by default. */
+    private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
     /** A key in slot 0, whose primary serves the standalone server. */
     private static final String IN_SLOT_0 = "{06S}";
     /** Not the first one in PATH: only this one knows the packages of Debian. */
@@ -51,91 +69,56 @@ class ClientsPageTest {
             warnings.simplefilter("error", DeprecationWarning)
             """;
 
-    /** The programs write each line that they read to a key, and print the value of the key. */
-    private static final String REST_IN_PYTHON = """
-
-            import sys
-            for line in sys.stdin:
-                redis.set(line.strip(), line.strip())
-                print(redis.get(line.strip()).decode(), flush=True)
-            """;
-    private static final String REST_IN_JAVASCRIPT = """
-
-            require("readline").createInterface({ input: process.stdin }).on("line", async (line) => {
-                await redis.set(line, line);
-                console.log(await redis.get(line));
-            }).on("close", () => redis.disconnect());
-            """;
-    private static final String REST_OF_CELERY = """
-
-            import sys
-            from celery.contrib.testing.worker import start_worker
-
-            @app.task
-            def echo(text):
-                return text
-
-            with start_worker(app, perform_ping_check=False):
-                for line in sys.stdin:
-                    print(echo.delay(line.strip()).get(timeout=30), flush=True)
-            """;
+    /** By their names. Each writes a key with its own name as the value, and returns the value. */
+    private final Map<String, UnaryOperator<String>> clients = new LinkedHashMap<>();
+    private final List<EchoProgram> programs = new ArrayList<>();
+    /** What replaces the ports of the page. */
+    private final Map<String, Integer> ports = new HashMap<>();
 
     @TempDir
     private Path folder;
 
+    @AfterEach
+    void endPrograms() {
+        programs.forEach(EchoProgram::close);
+    }
+
+    /** The victim is the first address of each list, and also the primary of the standalone server. */
     @Test
-    void springBoot(TestCluster cluster) throws IOException {
-        assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/RedisConfiguration.java")))
-                .endsWith(lines("spring-class", cluster));
-        Properties properties = new Properties();
-        properties.load(new StringReader(lines("spring", cluster)));
-        try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
-            context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("page", properties));
-            context.register(DataRedisAutoConfiguration.class, RedisConfiguration.class);
-            context.refresh();
-            StringRedisTemplate redis = context.getBean(StringRedisTemplate.class);
-            surviveAKill(cluster, lastPrimary(cluster), key -> {
-                redis.opsForValue().set(key, key);
-                return String.valueOf(redis.opsForValue().get(key));
-            });
+    void noClientFailsARequestWhileAPrimaryIsReplaced(TestCluster cluster) throws IOException {
+        EmbeddedNode victim = cluster.primaryOf(IN_SLOT_0);
+        openPorts(Stream.concat(Stream.of(victim), cluster.nodes().stream()).distinct().toList());
+        for (String mode : List.of("", "-sentinel")) {
+            start("python" + mode, ".py", lines -> NO_DEPRECATION + lines + IN_PYTHON,
+                    Programs.installed("redis-py/bin/python").toString());
+            start("node" + mode, ".js", lines -> lines + IN_JAVASCRIPT, Programs.find("node").toString());
+            start("go" + mode, ".go", IN_GO::formatted, Programs.installed("go/bin/go").toString(), "run");
         }
-    }
-
-    @Test
-    void python(TestCluster cluster) throws IOException, InterruptedException {
-        runAndKill(cluster, lastPrimary(cluster), lines("python", cluster) + REST_IN_PYTHON, Programs.find(PYTHON));
-    }
-
-    @Test
-    void currentPythonClientWithoutWarnings(TestCluster cluster) throws IOException, InterruptedException {
-        String program = NO_DEPRECATION + lines("python", cluster) + REST_IN_PYTHON;
-        runAndKill(cluster, lastPrimary(cluster), program, Programs.installed("redis-py/bin/python"));
-    }
-
-    @Test
-    void node(TestCluster cluster) throws IOException, InterruptedException {
-        Programs.installed("ioredis/node_modules/ioredis");
-        runAndKill(cluster, lastPrimary(cluster), lines("node", cluster) + REST_IN_JAVASCRIPT, Programs.find("node"));
-    }
-
-    @Test
-    void celery(TestCluster cluster) throws IOException, InterruptedException {
-        EmbeddedNode owner = cluster.primaryOf(IN_SLOT_0);
-        EmbeddedNode door = cluster.nodes().stream().filter(node -> node != owner).findFirst().orElseThrow();
-        String port = Integer.toString(openStandalonePort(door));
-        runAndKill(cluster, owner, lines("celery", cluster).replace("PORT", port) + REST_OF_CELERY, Programs.find(PYTHON));
-    }
-
-    @Test
-    void jedis(TestCluster cluster) throws IOException, InterruptedException {
+        start("celery", "-app.py", lines -> lines + IN_CELERY, Programs.find(PYTHON).toString());
         assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/Accounts.java")))
-                .containsIgnoringWhitespaces(lines("jedis", cluster), lines("unconfirmed", cluster));
-        try (Accounts accounts = accounts(cluster)) {
-            accounts.deposit("ada", "first", 100);
-            cluster.kill(cluster.primaryOf("ada"));
-            accounts.deposit("ada", "second", 20);
-            assertThat(accounts.balance("ada")).isEqualTo("120");
+                .containsIgnoringWhitespaces(lines("jedis"), lines("unconfirmed"));
+        try (AnnotationConfigApplicationContext context = spring(); Accounts accounts = accounts(cluster);
+                RedisClient lettuce = RedisClient.create(lines("lettuce-sentinel").strip())) {
+            ValueOperations<String, String> values = context.getBean(StringRedisTemplate.class).opsForValue();
+            add("spring", values::set, key -> String.valueOf(values.get(key)));
+            RedisCommands<String, String> commands = lettuce.connect().sync();
+            add("lettuce-sentinel", commands::set, commands::get);
+            clients.put("jedis", key -> {
+                assertThatNoException().isThrownBy(() -> accounts.deposit(key, "payment", 100));
+                assertThat(accounts.balance(key)).isEqualTo("100");
+                return key;
+            });
+            assertThat(BLOCK.matcher(Files.readString(CLIENTS)).results().map(block -> block.group(1))).as("the blocks without a client")
+                    .filteredOn(name -> !clients.containsKey(name)).containsExactly("spring-class", "unconfirmed");
+            surviveAKill(cluster, victim);
         }
+    }
+
+    @Test
+    void theOlderPythonClientOfDebianSurvivesTheLossOfALaterPrimary(TestCluster cluster) throws IOException {
+        useDataPorts(cluster.nodes());
+        start("python", ".py", lines -> lines + IN_PYTHON, Programs.find(PYTHON).toString());
+        surviveAKill(cluster, lastPrimary(cluster));
     }
 
     @Test
@@ -165,17 +148,29 @@ class ClientsPageTest {
         return new Accounts(cluster.nodes().stream().map(node -> new HostAndPort("127.0.0.1", node.port())).collect(Collectors.toSet()));
     }
 
-    private static int openStandalonePort(EmbeddedNode node) {
-        try (Jedis operator = new Jedis("127.0.0.1", node.port())) {
-            for (int port = node.port() + 137; port < node.port() + 7000; port += 137) {
-                try {
-                    operator.configSet("standalone-port", Integer.toString(port));
-                    return port;
-                } catch (JedisDataException _) {
-                    // another program uses the port
-                }
-            }
-            throw new AssertionError("no port is free");
+    private AnnotationConfigApplicationContext spring() throws IOException {
+        assertThat(Files.readString(Path.of("src/test/java/io/granary/testing/RedisConfiguration.java"))).endsWith(lines("spring-class"));
+        Properties properties = new Properties();
+        properties.load(new StringReader(lines("spring")));
+        AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+        context.getEnvironment().getPropertySources().addFirst(new PropertiesPropertySource("page", properties));
+        context.register(DataRedisAutoConfiguration.class, RedisConfiguration.class);
+        context.refresh();
+        return context;
+    }
+
+    private void useDataPorts(List<EmbeddedNode> nodes) {
+        for (int i = 0; i < nodes.size(); i++) {
+            ports.put(Integer.toString(7001 + i), nodes.get(i).port());
+        }
+    }
+
+    private void openPorts(List<EmbeddedNode> nodes) {
+        useDataPorts(nodes);
+        SentinelPorts opened = SentinelPorts.open(nodes);
+        ports.put("PORT", opened.standalone().get(1));
+        for (int i = 0; i < nodes.size(); i++) {
+            ports.put(Integer.toString(26379 + i), opened.sentinels().get(i));
         }
     }
 
@@ -189,52 +184,42 @@ class ClientsPageTest {
     }
 
     /** The block of this client, with the ports of the cluster. */
-    private static String lines(String client, TestCluster cluster) throws IOException {
-        Matcher block = Pattern.compile("<!-- client: " + client + " -->\n```\\w+\n(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(CLIENTS));
-        assertThat(block.find()).as(client).isTrue();
-        String lines = block.group(1);
-        for (int i = 0; i < cluster.nodes().size(); i++) {
-            lines = lines.replace(Integer.toString(7001 + i), Integer.toString(cluster.nodes().get(i).port()));
-        }
-        return lines;
+    private String lines(String client) throws IOException {
+        String lines = BLOCK.matcher(Files.readString(CLIENTS)).results().filter(block -> client.equals(block.group(1)))
+                .findFirst().orElseThrow().group(2);
+        return Pattern.compile("\\w+").matcher(lines).replaceAll(word -> Objects.toString(ports.get(word.group()), word.group()));
     }
 
-    /** @param echo writes to a key and returns its value */
-    private static void surviveAKill(TestCluster cluster, EmbeddedNode victim, UnaryOperator<String> echo) {
-        for (int i = 0; i < KEYS; i++) {
-            assertThat(echo.apply("key:" + i)).isEqualTo("key:" + i);
-        }
+    /** @param program completes the block of the client */
+    private void start(String client, String suffix, UnaryOperator<String> program, String... command) throws IOException {
+        programs.add(new EchoProgram(folder.resolve(client + suffix), program.apply(lines(client)), command));
+        clients.put(client, programs.getLast());
+    }
+
+    private void add(String client, BiConsumer<String, String> set, UnaryOperator<String> get) {
+        clients.put(client, key -> {
+            set.accept(key, key);
+            return get.apply(key);
+        });
+    }
+
+    private void surviveAKill(TestCluster cluster, EmbeddedNode victim) {
+        allClientsWrite("before", START_MAX);
         cluster.kill(victim);
-        for (int i = 0; i < KEYS; i++) {
-            assertThat(echo.apply("key:" + i)).isEqualTo("key:" + i);
-        }
+        allClientsWrite("after", OUTAGE_MAX);
     }
 
-    private void runAndKill(TestCluster cluster, EmbeddedNode victim, String program, Path interpreter) throws IOException,
-            InterruptedException {
-        Path file = Files.writeString(folder.resolve("program"), program);
-        Path errors = folder.resolve("errors");
-        ProcessBuilder builder = new ProcessBuilder(interpreter.toString(), file.toString()).redirectError(errors.toFile());
-        builder.environment().put("NODE_PATH", Path.of("../target/ioredis/node_modules").toAbsolutePath().toString());
-        Process process = builder.start();
-        try (BufferedWriter requests = process.outputWriter(); BufferedReader replies = process.inputReader()) {
-            surviveAKill(cluster, victim, key -> ask(requests, replies, key, errors));
-        } finally {
-            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
+    /** The clients work at the same time, so each of them meets the failover. */
+    private void allClientsWrite(String phase, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Map<String, Future<Void>> runs = new LinkedHashMap<>();
+        clients.forEach((name, echo) -> runs.put(name, CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < KEYS; i++) {
+                String key = name + ":" + phase + ":" + i;
+                assertThat(echo.apply(key)).isEqualTo(key);
             }
-        }
-    }
-
-    private static String ask(BufferedWriter requests, BufferedReader replies, String key, Path errors) {
-        try {
-            requests.write(key + "\n");
-            requests.flush();
-            String reply = replies.readLine();
-            return reply != null ? reply : fail(Files.readString(errors));
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
+        }, Thread.ofPlatform().daemon()::start)));
+        runs.forEach((name, run) -> assertThat(run).as("%s %s the kill", name, phase)
+                .succeedsWithin(Duration.ofNanos(deadline - System.nanoTime())));
     }
 }
