@@ -45,8 +45,8 @@ public record DiskSpace(long freeBytes, long totalBytes, long snapshotBytes, lon
     boolean allowsSave(long writtenBytes, long replacedBytes) {
         long leftBytes = freeBytes - writtenBytes;
         boolean crowdsOutBase = writtenBytes > replacedBytes && leftBytes + replacedBytes < writtenBytes + 2 * marginBytes();
-        // only one snapshot runs at a time
-        boolean delaysLastRewrite = needsRewrite() && spareBytes() < 0;
+        // Only one snapshot runs at a time. A save is slow to react under load, so it leaves the changes a quarter of their space.
+        boolean delaysLastRewrite = needsRewrite() && spareBytes() < garbageBytes / 3;
         return leftBytes >= marginBytes() && !crowdsOutBase && !delaysLastRewrite;
     }
 

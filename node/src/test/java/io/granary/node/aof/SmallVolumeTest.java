@@ -120,6 +120,16 @@ class SmallVolumeTest {
     }
 
     @Simulated
+    void aSlowSaveYieldsWhileTheRewriteStillFits() throws IOException {
+        node = server(5, "--save", "", "--rdb-key-save-delay", "300000");
+        assertThat(write(KEYS)).isEqualTo("OK");
+        assertThat(ask(node, "BGSAVE")).isEqualTo("Background saving started");
+        assertThat(write(5 * KEYS)).isEqualTo("OK");
+        assertThat(node.folder().resolve("log")).content().contains("reserved for the append-only file").doesNotContain("No space left");
+        requireAllWritesAfterRestart(node);
+    }
+
+    @Simulated
     void writesThatOutrunARewriteWaitForIt() throws IOException {
         node = server(3, "--save", "", "--rdb-key-save-delay", "100000");
         assertThat(write(4 * KEYS)).isEqualTo("OK");
