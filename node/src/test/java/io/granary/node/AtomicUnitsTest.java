@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Scripts, transactions and workers on a node whose {@code memory-limit} leaves little room. Each test ends with a restart. */
@@ -78,6 +79,28 @@ class AtomicUnitsTest {
             } while (client.ask("EVAL", move, "0").isError());
             assertThat(client.ask("LLEN", "ready").text()).isEqualTo("" + JOBS);
             assertThat(client.cli("PROBLEMS")).doesNotContain(ABORTED);
+        });
+    }
+
+    /** In real time, because the script is suspended while its event loop serves the replica. */
+    @Test
+    void aScriptMovesMoreDataThanTheNodeHasFree(@TempDir Path directory) {
+        onNode(directory, client -> {
+            client.configure("repl-diskless-sync-delay", "0");
+            client.configure("repl-backlog-size", "1mb");
+            try (TestNode replica = TestNode.start("--enable-debug-command", "yes"); Connection ofReplica = replica.connect()) {
+                ask(ofReplica, "REPLICAOF 127.0.0.1 " + info(client, "tcp_port"));
+                IntStream.range(0, 5).forEach(_ -> addJobs(client, "RPUSH delayed"));
+                assertThat(ask(client, "WAIT 1 60000").text()).isEqualTo("1");
+                await().until(() -> info(client, "mem_budget_log") < 3 * MB);
+                leaveFree(client, 12);
+                String move = "for i = 1, 2000 do redis.call('RPUSH', 'ready', redis.call('LPOP', 'delayed')) end";
+                assertThat(client.cli("EVAL", move, "0")).isEqualTo("(nil)");
+                assertThat(client.cli("PROBLEMS")).contains("in several parts");
+                assertThat(ask(client, "WAIT 1 60000").text()).isEqualTo("1");
+                assertThat(ask(ofReplica, "LLEN ready").text()).isEqualTo("2000");
+                assertThat(ofReplica.cli("DEBUG", "DIGEST")).isEqualTo(client.cli("DEBUG", "DIGEST"));
+            }
         });
     }
 

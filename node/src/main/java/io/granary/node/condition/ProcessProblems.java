@@ -94,9 +94,9 @@ public final class ProcessProblems implements ProblemSource {
                     .fact("maxmemory", maxmemory.value()).fact("reachable-bytes", reachableBytes));
         }
         MemoryBudget budget = condition.budget();
-        if (budget.report().hasAbortedLately()) {
-            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, "has ended a script or transaction after its first write in the "
-                    + "last hour, because it ran out of memory. Its earlier writes remain").fact("limit-bytes", budget.limit().bytes()));
+        String lostAtomicity = budget.report().lostAtomicity();
+        if (lostAtomicity != null) {
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, lostAtomicity).fact("limit-bytes", budget.limit().bytes()));
         }
         boolean exhausted = budget.pressure().reaches(MemoryPressure.SHORT);
         if (exhausted || budget.report().hasRefusedLately()) {

@@ -2,6 +2,7 @@ package io.granary.node.dispatch;
 
 import io.granary.node.client.ClientSession;
 import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.system.Machine;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
@@ -11,6 +12,8 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,8 @@ public final class UnitMemory extends AllocationGate {
     private static final long MACHINE_STEP_BYTES = 8L << 20;
     /** A script has a reply in a buffer, as Lua values, and perhaps in its own reply. */
     private static final int COPIES_IN_SCRIPT = 3;
+    private static final long DRAIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long DRAIN_POLL_NANOS = 100_000;
 
     private final NodeCall call;
     private final DispatchServices services;
@@ -191,8 +196,9 @@ public final class UnitMemory extends AllocationGate {
      * Decides on any write of a script.
      *
      * @param grownBytes what the previous write has added to the data
+     * @param pause suspends the script for a turn of its event loop
      */
-    public void admitScriptWrite(long grownBytes, long requestBytes) {
+    public void admitScriptWrite(long grownBytes, long requestBytes, Runnable pause) {
         addedBytes += grownBytes;
         dirty = true;
         uncountedBytes += grownBytes + requestBytes;
@@ -203,8 +209,37 @@ public final class UnitMemory extends AllocationGate {
         }
         long bytes = addedBytes + call.effects().bytes() + requestBytes;
         if (bytes > grantedBytes) {
-            require(requestBytes * copiesOfWrite() + 2 * STEP_BYTES);
-            grantedBytes = bytes + STEP_BYTES;
+            long neededBytes = requestBytes * copiesOfWrite() + 2 * STEP_BYTES;
+            if (applies() && outgrowsLog(neededBytes)) {
+                passOnEffects(pause);
+            }
+            require(neededBytes);
+            grantedBytes = addedBytes + call.effects().bytes() + requestBytes + STEP_BYTES;
+        }
+    }
+
+    /** Whether the effects, with their later copy in the log, are about to take more than the free memory or the whole reserve. */
+    private boolean outgrowsLog(long neededBytes) {
+        long effects = call.effects().bytes();
+        long bytes = neededBytes + unseenBytes();
+        return effects > STEP_BYTES
+                && (2 * effects > budget.limit().reserveBytes() ? budget.refuses(bytes - reservedBytes) : budget.refusesReserve(bytes));
+    }
+
+    /**
+     * Appends the effects so far as an entry of their own, and gives the readers of the log time to take or spool them. Replicas and
+     * restarts hold an entry in memory as a whole, so it must not be longer. The alternative is to end the script halfway.
+     */
+    private void passOnEffects(Runnable pause) {
+        long drainedBytes = budget.ledger().bytes(MemoryPart.LOG) + call.effects().bytes() / 2;
+        call.endUnitNow();
+        services.log().wake();
+        budget.report().noteSplit();
+        long begunNanos = services.clock().nanos();
+        while (budget.ledger().bytes(MemoryPart.LOG) > drainedBytes && budget.roomBytes() < budget.limit().reserveBytes()
+                && services.clock().nanos() - begunNanos < DRAIN_NANOS_MAX) {
+            pause.run();
+            LockSupport.parkNanos(DRAIN_POLL_NANOS);
         }
     }
 

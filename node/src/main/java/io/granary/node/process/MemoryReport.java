@@ -3,6 +3,7 @@ package io.granary.node.process;
 import io.granary.node.system.Clock;
 import io.granary.node.system.HumanBytes;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** What a {@link MemoryBudget} tells the operator. From any thread. */
 public final class MemoryReport {
@@ -15,6 +16,7 @@ public final class MemoryReport {
     private final Clock clock;
     private volatile long refusedNanos;
     private volatile long abortedNanos;
+    private volatile long splitNanos;
 
     MemoryReport(MemoryLimit limit, MemoryLedger ledger, Clock clock) {
         this.limit = limit;
@@ -22,6 +24,7 @@ public final class MemoryReport {
         this.clock = clock;
         refusedNanos = clock.nanos() - REFUSAL_LASTS_NANOS;
         abortedNanos = clock.nanos() - ABORT_LASTS_NANOS;
+        splitNanos = abortedNanos;
     }
 
     void noteRefusal() {
@@ -33,9 +36,19 @@ public final class MemoryReport {
         abortedNanos = clock.nanos();
     }
 
-    /** Whether {@link #noteAbort} was called in the last hour. */
-    public boolean hasAbortedLately() {
-        return clock.nanos() - abortedNanos < ABORT_LASTS_NANOS;
+    /** Notes that the changes of a script have become several entries of the replication log. */
+    public void noteSplit() {
+        splitNanos = clock.nanos();
+    }
+
+    /** How a lack of memory has weakened the atomicity of a unit in the last hour; null if it has not. */
+    public @Nullable String lostAtomicity() {
+        if (clock.nanos() - abortedNanos < ABORT_LASTS_NANOS) {
+            return "has ended a script or transaction after its first write in the last hour, because it ran out of memory. "
+                    + "Its earlier writes remain";
+        }
+        return clock.nanos() - splitNanos < ABORT_LASTS_NANOS
+                ? "has replicated a script in several parts in the last hour, because its changes did not fit into memory" : null;
     }
 
     /** Whether a request was refused, or a buffer given up, in the last minute. */

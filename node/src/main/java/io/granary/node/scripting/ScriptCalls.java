@@ -56,6 +56,7 @@ final class ScriptCalls {
     private NodeCall script;
     @SuppressWarnings("NullAway.Init")
     private ScriptWatch watch;
+    private final Runnable pause = () -> watch.awaitBusyScript();
     private ScriptFlags flags = ScriptFlags.COMPATIBLE;
     private boolean readOnly;
     private int slot;
@@ -211,7 +212,7 @@ final class ScriptCalls {
         if (!script.memory().wrote()) {
             script.memory().admitScript(ScriptMemory.heldBytes(readBytes), mayAdd);
         }
-        script.memory().admitScriptWrite(grownBytes, write.extent());
+        script.memory().admitScriptWrite(grownBytes, write.extent(), pause);
     }
 
     private long slotBytes() {
