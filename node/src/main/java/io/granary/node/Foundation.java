@@ -14,6 +14,7 @@ import io.granary.node.system.Clock;
 import io.granary.node.system.RandomNames;
 import io.granary.node.tls.NodeTls;
 import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.AllocationGate;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
 
@@ -49,7 +50,8 @@ record Foundation(
                 names.get(), names.get(), clock.unixMs(), ProcessHandle.current().pid(), "granary-server",
                 configuration.file() == null ? "" : configuration.file().toString(), configuration.flag("cluster-enabled").value(),
                 transport.word());
-        Faults faults = new Faults(log, clock, shutdown, halt, task -> surroundings.memory() == null ? task : JavaHeap.within(heap, task));
+        Faults faults = new Faults(log, clock, shutdown, halt,
+                task -> AllocationGate.enabledIn(surroundings.memory() == null ? task : JavaHeap.within(heap, task)));
         return new Foundation(
                 configuration, surroundings, log, shutdown, sharing, condition, faults,
                 new NodeTls(configuration, clock, log, faults.threads()), names, transport, facts, random);

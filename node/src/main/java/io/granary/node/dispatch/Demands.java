@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +120,7 @@ final class Demands {
     private void declareOthers() {
         declare(Kind.CHANGE, "HGETDEL HGETEX", it -> it.read("HMGET", word(1), from(find(it, "FIELDS", 2) + 2)));
         declare(Kind.CHANGE, "JSON.ARRPOP", Demands::poppedOfDocument);
+        declare(Kind.CHANGE, "JSON.MERGE", Demands::merged);
         declare(Kind.CHANGE, "XREADGROUP", it -> it.measure(GroupReadCommand::requireFirstEntry));
         declare(Kind.CHANGE, "XAUTOCLAIM", it -> onlyIds(it) ? 0 : it.measure(ClaimCommands::requireFirstEntry));
         declare(Kind.CHANGE, "XCLAIM", it -> onlyIds(it) ? 0
@@ -185,6 +187,15 @@ final class Demands {
         long bytes = it.read("JSON.GET", word(1), array + "[" + index + "]");
         // an index beyond the array means its nearest end
         return 2 * (bytes > NO_MATCH_BYTES ? bytes : it.read("JSON.GET", word(1), array + (index < 0 ? "[0]" : "[-1]")));
+    }
+
+    /** A path with several matches copies the document. A patch that is an object copies the value at the path. */
+    private static long merged(Forecast it) {
+        String path = it.request().toText(2, PATH_BYTES_MAX);
+        if (Stream.of("*", "..", "?", ",", ":").anyMatch(path::contains)) {
+            return STORED_COPIES * it.size(1);
+        }
+        return it.request().toText(3, PATH_BYTES_MAX).stripLeading().startsWith("{") ? it.read("JSON.GET", word(1), word(2)) : 0;
     }
 
     private static boolean onlyIds(Forecast it) {

@@ -263,8 +263,7 @@ public final class UnitMemory extends AllocationGate {
         budget.reserve(bytes);
         reservedBytes += bytes;
         dirty = true;
-        // with a margin, because a client whose reply reaches the reserve is closed
-        if (lacks(bytes + LARGE_BYTES)) {
+        if (lacks(bytes + (wrote ? 0 : marginBytes()))) {
             budget.reserve(-bytes);
             reservedBytes -= bytes;
             throw Errors.BEYOND_LIMIT;
@@ -305,7 +304,7 @@ public final class UnitMemory extends AllocationGate {
         }
         dirty = true;
         grantedPartBytes = bytes + STEP_BYTES;
-        return !budget.refuses(REPLY_STEP_BYTES + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT));
+        return !budget.refuses(marginBytes() + unseenBytes() + (ofScript == null ? nextBytes : bytes * COPIES_IN_SCRIPT));
     }
 
     /**
@@ -332,6 +331,11 @@ public final class UnitMemory extends AllocationGate {
             }
             throw new CommandException("ERR the client is closed");
         }
+    }
+
+    /** A reply that cannot be repeated keeps this distance from the reserve, where its client would be closed. */
+    private long marginBytes() {
+        return LARGE_BYTES + budget.limit().keptBytes();
     }
 
     private boolean lacks(long bytes) {

@@ -11,7 +11,12 @@ public abstract class AllocationGate {
     /** A smaller allocation does not ask. */
     public static final long LARGE_BYTES = 1 << 20;
 
-    private static final ThreadLocal<@Nullable AllocationGate> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Holder> OF_THREAD = ScopedValue.newInstance();
+
+    /** It is bound once for a thread, because a binding for each batch of requests would create objects. */
+    private static final class Holder {
+        @Nullable AllocationGate gate;
+    }
 
     /** What the memory is for. */
     public enum Use { DATA, BUFFER, JAVA_HEAP }
@@ -22,16 +27,25 @@ public abstract class AllocationGate {
     /** Whether the allocation has to fail. */
     public abstract boolean refuses(Use use, long bytes);
 
+    /** Returns a task in which gates can be installed. Any other thread ignores them. */
+    public static Runnable enabledIn(Runnable task) {
+        return () -> ScopedValue.where(OF_THREAD, new Holder()).run(task);
+    }
+
     /** Sets the gate of this thread. Returns the previous one, which the caller installs again afterwards. */
     public static @Nullable AllocationGate install(@Nullable AllocationGate gate) {
-        AllocationGate previous = CURRENT.get();
-        CURRENT.set(gate);
+        if (!OF_THREAD.isBound()) {
+            return null;
+        }
+        Holder holder = OF_THREAD.get();
+        AllocationGate previous = holder.gate;
+        holder.gate = gate;
         return previous;
     }
 
     /** The gate of the command that this thread runs for a client, if any. */
     public static @Nullable AllocationGate active() {
-        AllocationGate gate = CURRENT.get();
+        AllocationGate gate = OF_THREAD.isBound() ? OF_THREAD.get().gate : null;
         return gate != null && gate.isActive() ? gate : null;
     }
 

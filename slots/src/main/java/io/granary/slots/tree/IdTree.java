@@ -29,6 +29,9 @@ import java.lang.foreign.MemorySegment;
  * it.
  */
 public final class IdTree extends BlockTree {
+    /** The most room that a new leaf gets in advance. One huge entry says nothing about the next ones. */
+    private static final int EXPECTED_BYTES_MAX = 256 << 10;
+
     /** Where the mark and the elements begin, counted from the master ID. */
     private static final int MARK = 2 * Long.BYTES;
 
@@ -254,7 +257,7 @@ public final class IdTree extends BlockTree {
         }
         int used = Math.toIntExact(LEAF_HEADER_BYTES + ELEMENTS + bytes);
         // The new leaf will probably become as long as the previous one, so it gets this much room at once.
-        long made = isFirst ? allocateLeaf(used) : allocate(Math.max(used, used(memory, leaf)) + 1L);
+        long made = isFirst ? allocateLeaf(used) : allocate(Math.max(used, Math.min(used(memory, leaf), EXPECTED_BYTES_MAX)) + 1L);
         used(memory, made, used);
         writeId(made + LEAF_HEADER_BYTES, ms, sequence);
         setInt(memory, made + LEAF_HEADER_BYTES + MARK, 0);
