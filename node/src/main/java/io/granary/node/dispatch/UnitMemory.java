@@ -317,7 +317,9 @@ public final class UnitMemory extends AllocationGate {
         if (!interruptible) {
             return;
         }
-        if (bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES) && applies() && lacks(REPLY_STEP_BYTES)) {
+        // the Lua values take memory all at once, when the collector moves them
+        long neededBytes = REPLY_STEP_BYTES + (ofScript == null ? 0 : bytes + bytes / 2);
+        if (bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES) && applies() && lacks(neededBytes)) {
             throw new CommandException(NO_REPLY + " (memory-limit)");
         }
         if (bytes % MACHINE_STEP_BYTES < ReplyBuffer.WATCHED_BYTES && bytes > Machine.availableBytes()) {

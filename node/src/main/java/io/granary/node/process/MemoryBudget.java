@@ -125,7 +125,7 @@ public final class MemoryBudget {
 
     /** As {@link #refuses}, for work that has to finish. It may take the reserve, except for a rest that keeps the process alive. */
     public boolean refusesReserve(long bytes) {
-        return isLimited() && noted(!hasRoom(bytes - limit.reserveBytes() + limit.keptBytes() / 2, true));
+        return isLimited() && noted(!hasRoom(bytes - limit.reserveBytes() + limit.keptBytes(), true));
     }
 
     /** Keeps other requests from taking so many bytes; a negative number releases them. The pressure does not change. */

@@ -56,7 +56,6 @@ final class ScriptCalls {
     private NodeCall script;
     @SuppressWarnings("NullAway.Init")
     private ScriptWatch watch;
-    private final Runnable pause = () -> watch.awaitBusyScript();
     private ScriptFlags flags = ScriptFlags.COMPATIBLE;
     private boolean readOnly;
     private int slot;
@@ -212,7 +211,7 @@ final class ScriptCalls {
         if (!script.memory().wrote()) {
             script.memory().admitScript(ScriptMemory.heldBytes(readBytes), mayAdd);
         }
-        script.memory().admitScriptWrite(grownBytes, write.extent(), pause);
+        script.memory().admitScriptWrite(grownBytes, write.extent(), watch::awaitBusyScript);
     }
 
     private long slotBytes() {

@@ -217,7 +217,7 @@ class MemoryBudgetTest {
     void onlyWorkThatHasToFinishGetsReservedBytesAndTheReserve() {
         budget.reserve(40 * MB);
         assertThat(Stream.of(12, 13).map(mb -> budget.refuses(mb * MB))).containsExactly(false, true);
-        assertThat(Stream.of(80, 81).map(mb -> budget.refusesReserve(mb * MB))).containsExactly(false, true);
+        assertThat(Stream.of(76, 77).map(mb -> budget.refusesReserve(mb * MB))).containsExactly(false, true);
     }
 
     @Test

@@ -73,6 +73,9 @@ public final class GroupReadCommand {
             if (before.equals(StreamId.MAX)) {
                 EntryCursor entries = stream.entries(group.lastId().next(), StreamId.MAX, false);
                 call.requireMemory(entries.next() ? entries.bytes() : 0);
+                if (read.options.minIdleMs() != ReadOptions.NONE && group.pending().seek(group.number(), 0, 0)) {
+                    call.requireMemory(Claim.entryBytes(stream.entries(), group.pending()));
+                }
             } else {
                 Consumer consumer = GroupArguments.consumer(call, group, read.options.consumerArg());
                 StreamId from = before.next();
