@@ -111,7 +111,8 @@ class AtomicUnitsTest {
             leaveFree(client, 6);
             assertThat(List.of("LRANGE log 0 -1; DEL log", "INCR runs; LRANGE log 0 -1; DEL log", "INCR runs; LPOP log 400",
                     "RENAME log taken; LRANGE taken 0 -1; DEL taken", "SELECT 1; INCR runs; SELECT 0; LRANGE log 0 -1; DEL log",
-                    "INCR runs; " + "LRANGE log 0 50; ".repeat(8) + "DEL log", "EVAL return(redis.call('LRANGE','log',0,-1)) 0; DEL log"))
+                    "INCR runs; " + "LRANGE log 0 50; ".repeat(8) + "DEL log",
+                    "PING; EVAL return(redis.call('LRANGE','log',0,-1)) 0; DEL log"))
                     .allSatisfy(requests -> {
                         assertThat(exec(client, requests).text()).startsWith("EXECABORT").contains("memory-limit");
                         assertThat(client.cli("KEYS", "*")).isEqualTo("1) \"log\"");
@@ -150,14 +151,16 @@ class AtomicUnitsTest {
         String finish = "redis.call('RPOP', 'waiting') redis.call('RPUSH', 'results', ARGV[1])";
         onNode(directory, client -> {
             addJobs(client, "RPUSH waiting");
+            String drain = "redis.call('RPOP', 'waiting', 10) return redis.call('INCR', 'drained')";
+            client.ask("EVAL", drain, "0");
             client.configure("maxmemory", "1mb");
             leaveFree(client, 4);
             long done = IntStream.range(0, JOBS).takeWhile(_ -> !client.ask("EVAL", finish, "0", JOB.repeat(3)).isError()).count();
             assertThat(done).isBetween(20L, 200L);
-            assertThat(client.ask("LLEN", "waiting").text()).isEqualTo("" + (JOBS - done));
+            assertThat(client.ask("LLEN", "waiting").text()).isEqualTo("" + (JOBS - 10 - done));
             assertThat(info(client, "memory_pressure")).isLessThan(2);
 
-            assertThat(client.ask("EVAL", "return #redis.call('RPOP', 'waiting', 10)", "0").text()).isEqualTo("10");
+            assertThat(client.ask("EVAL", drain, "0").text()).isEqualTo("2");
             assertThat(IntStream.range(0, JOBS).mapToObj(_ -> client.ask("EVAL", finish, "0", "ok"))).noneMatch(Frame::isError);
         });
     }

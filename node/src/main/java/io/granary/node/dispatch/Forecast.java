@@ -81,7 +81,8 @@ final class Forecast {
         try {
             queue.forEach(services.table(), queued, (next, its) -> {
                 if (index[0]++ >= first && sum[0] < budget.limit().bytes()) {
-                    if (Demands.overdraws(next, its)) {
+                    // the first command decides for itself, and knows more
+                    if (index[0] > first + 1 && Demands.overdraws(next, its)) {
                         overdraws.run();
                     }
                     command = next;

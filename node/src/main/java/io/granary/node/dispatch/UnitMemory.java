@@ -12,6 +12,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class UnitMemory extends AllocationGate {
 
     private static final String NO_REPLY = "ERR the reply needs more memory than this server has left";
+    private static final Set<String> STATELESS = Set.of("PING", "ECHO", "TIME", "INFO");
 
     /** Data that grow in small steps ask once for so many bytes. */
     private static final long STEP_BYTES = 256 << 10;
@@ -60,6 +62,8 @@ public final class UnitMemory extends AllocationGate {
     /** Whether the unit may have changed the following fields. */
     private boolean dirty;
     private boolean wrote;
+    /** As {@link #wrote()}, but not for effects on the connection or the server, such as that of SELECT. */
+    private boolean changedData;
     private boolean refused;
     /** Whether the latest command has allocated a long buffer. */
     private boolean buffered;
@@ -113,6 +117,7 @@ public final class UnitMemory extends AllocationGate {
         }
         dirty = false;
         wrote = false;
+        changedData = false;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
@@ -142,8 +147,9 @@ public final class UnitMemory extends AllocationGate {
     void endInner(Command<?> command, boolean completed) {
         // a script tells of its effects by its own commands
         boolean hasEffect = ofScript != null ? (command.flagBits() & Admission.WRITES) != 0
-                : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT);
+                : !command.is(CommandFlag.READONLY) && !command.is(CommandFlag.RUNS_SCRIPT) && !STATELESS.contains(command.name());
         wrote |= hasEffect && (completed || running().changes() > 0);
+        changedData |= wrote && command.is(CommandFlag.WRITE);
         // the script goes on, and may be ended while it writes its own reply
         interruptible = ofScript != null;
         ofScript = null;
@@ -162,7 +168,7 @@ public final class UnitMemory extends AllocationGate {
     /** Returns whether an error of the latest command or script is for lack of memory. After a write, the operator learns of it. */
     public boolean failedForMemory(String error) {
         boolean forMemory = refused || error.contains(JavaHeap.ADVICE);
-        if (forMemory && wrote) {
+        if (forMemory && changedData) {
             budget.report().noteAbort();
         }
         return forMemory;
@@ -181,11 +187,11 @@ public final class UnitMemory extends AllocationGate {
      * Decides on the first write of a script. The script is expected to write all data that it holds, as one that moves jobs does.
      *
      * @param heldBytes the length of the replies that it may still hold
-     * @param mayAdd whether it may call a command that adds data
+     * @param mayAdd whether it is expected to add data
      */
     public void admitScript(long heldBytes, boolean mayAdd) {
         if (applies()) {
-            if (mayAdd) {
+            if (mayAdd && !wrote) {
                 requireOverdraft();
             }
             reserve(heldBytes > LARGE_BYTES ? heldBytes * copiesOfWrite() : 0);
@@ -218,12 +224,9 @@ public final class UnitMemory extends AllocationGate {
         }
     }
 
-    /** Whether the effects, with their later copy in the log, are about to take more than the free memory or the whole reserve. */
+    /** Whether the effects, with their later copy in the log, are about to use up the reserve, which would end the script. */
     private boolean outgrowsLog(long neededBytes) {
-        long effects = call.effects().bytes();
-        long bytes = neededBytes + unseenBytes();
-        return effects > STEP_BYTES
-                && (2 * effects > budget.limit().reserveBytes() ? budget.refuses(bytes - reservedBytes) : budget.refusesReserve(bytes));
+        return call.effects().bytes() > STEP_BYTES && budget.refusesReserve(neededBytes + unseenBytes() + LARGE_BYTES);
     }
 
     /**
@@ -285,8 +288,17 @@ public final class UnitMemory extends AllocationGate {
             // the room for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> lacks(bytes);
+            case JAVA_HEAP -> !fitsAfterCollection(bytes) && lacks(bytes);
         };
+    }
+
+    /** The last resort of a unit that has written: a GC pause under its locks is better than an end halfway because of garbage. */
+    private boolean fitsAfterCollection(long bytes) {
+        return wrote && budget.tryReclaim(bytes + unseenBytes() - usableReserveBytes());
+    }
+
+    private long usableReserveBytes() {
+        return budget.limit().reserveBytes() - budget.limit().keptBytes();
     }
 
     /** See {@link SlotCall#requireMemory}. */
@@ -317,8 +329,8 @@ public final class UnitMemory extends AllocationGate {
         if (!interruptible) {
             return;
         }
-        // the Lua values take memory all at once, when the collector moves them
-        long neededBytes = REPLY_STEP_BYTES + (ofScript == null ? 0 : bytes + bytes / 2);
+        // A script also needs room for the Lua values. A reply for the client stays out of the reserve, where the client would be closed.
+        long neededBytes = REPLY_STEP_BYTES + (ofScript != null ? bytes + bytes / 2 : wrote ? usableReserveBytes() : 0);
         if (bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES) && applies() && lacks(neededBytes)) {
             throw new CommandException(NO_REPLY + " (memory-limit)");
         }
@@ -328,7 +340,7 @@ public final class UnitMemory extends AllocationGate {
         }
         // the client does not get the replies that its script reads
         if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes)) {
-            if (!wrote) {
+            if (!changedData) {
                 noteRefusal();
             }
             throw new CommandException("ERR the client is closed");

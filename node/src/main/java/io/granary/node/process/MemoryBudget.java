@@ -144,7 +144,7 @@ public final class MemoryBudget {
         return pressure.reaches(MemoryPressure.LOW) || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
     }
 
-    // ---- calls that may cause a GC pause, for threads without the lock of a slot ----
+    // ---- calls that may cause a GC pause ----
 
     /** Whether there is room for so many further bytes, if necessary after a garbage collection and the release of free pages. */
     public boolean tryReclaim(long bytes) {

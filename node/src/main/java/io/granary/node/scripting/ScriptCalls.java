@@ -64,7 +64,10 @@ final class ScriptCalls {
     private final BitSet undeclared = new BitSet();
     private int database;
     private boolean wrote;
-    private boolean mayAdd;
+    @SuppressWarnings("NullAway.Init")
+    private ScriptReach code;
+    /** By how much the script has changed the size of the data. */
+    private long netBytes;
     /** The length of the replies that the script has got. */
     private long readBytes;
     /** What the latest write has added to the data. */
@@ -126,7 +129,8 @@ final class ScriptCalls {
         slot = newFlags.anySlot() ? Router.NO_KEYS : declared;
         undeclared.clear();
         wrote = false;
-        mayAdd = reach.mayAdd(services.table());
+        code = reach;
+        netBytes = 0;
         readBytes = 0;
         grownBytes = 0;
         view = null;
@@ -145,6 +149,9 @@ final class ScriptCalls {
 
     /** Ends the script. Its changes are appended to the log before its locks are released. */
     void end() {
+        if (netBytes != 0) {
+            code.noteGrowth(netBytes > 0);
+        }
         try {
             script.endUnit();
             locks.finish(script, execution);
@@ -203,13 +210,15 @@ final class ScriptCalls {
         long before = limited ? slotBytes() : 0;
         readBytes += execution.run(caller, command, request, reply);
         if (limited) {
-            grownBytes = Math.max(0, slotBytes() - before);
+            long change = slotBytes() - before;
+            grownBytes = Math.max(0, change);
+            netBytes += change;
         }
     }
 
     private void requireMemory(Request write) {
-        if (!script.memory().wrote()) {
-            script.memory().admitScript(ScriptMemory.heldBytes(readBytes), mayAdd);
+        if (!wrote || !script.memory().wrote()) {
+            script.memory().admitScript(ScriptMemory.heldBytes(readBytes), code.mayAdd(services.table()));
         }
         script.memory().admitScriptWrite(grownBytes, write.extent(), watch::awaitBusyScript);
     }

@@ -22,6 +22,8 @@ final class ScriptReach {
     /** Computed at the first run, because a library may be loaded before the node has its commands. Each thread gets the same result. */
     private @Nullable Extent extent;
     private @Nullable Boolean adds;
+    /** Whether the latest run that changed the size of the data has increased it. */
+    private volatile boolean grew = true;
 
     /** Reads the code, before any thread runs it. */
     void read(FunctionBody code) {
@@ -43,14 +45,20 @@ final class ScriptReach {
         };
     }
 
-    /** Whether the code may call a command that adds data. */
+    void noteGrowth(boolean grown) {
+        if (grew != grown) {
+            grew = grown;
+        }
+    }
+
+    /** Whether the code may call a command that adds data, and did not remove as much in its latest run. */
     boolean mayAdd(CommandTable<?> table) {
         Boolean known = adds;
         if (known == null) {
             known = sites == null || sites.stream().anyMatch(site -> adds(table.find(site.command())));
             adds = known;
         }
-        return known;
+        return known && grew;
     }
 
     private static boolean adds(@Nullable Command<?> command) {
