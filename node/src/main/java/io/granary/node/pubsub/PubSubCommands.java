@@ -10,6 +10,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.ChannelUse;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
@@ -100,7 +101,8 @@ public final class PubSubCommands {
                 }
                 subscriber.answer(call.reply(), kind, kind.subscribeWord(), topic.name());
             }
-        } catch (MemoryExhaustedException full) {
+        } catch (MemoryExhaustedException | CommandException full) {
+            // The tables or the reply have no room. The error replaces all answers.
             added.stream().forEach(i -> subscriber.unsubscribe(topic(call, pubsub, kind, i)));
             subscriber.forgetIfEmpty();
             throw full;

@@ -1,6 +1,7 @@
 package io.granary.slots.roster;
 
 import io.granary.resp.Segments;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -30,9 +31,20 @@ public final class TableMemory {
         return heap.usedBytes();
     }
 
-    /** See {@link Heap#allocate}. */
+    /**
+     * As {@link Heap#allocate}, but without the {@link AllocationGate}, which may read files while the caller holds a spin lock.
+     * A command asks the memory budget for its names before it adds them.
+     */
     public long allocate(long bytes) {
-        return heap.allocate(bytes);
+        if (bytes < AllocationGate.LARGE_BYTES) {
+            return heap.allocate(bytes);
+        }
+        AllocationGate gate = AllocationGate.install(null);
+        try {
+            return heap.allocate(bytes);
+        } finally {
+            AllocationGate.install(gate);
+        }
     }
 
     public void free(long cell) {
