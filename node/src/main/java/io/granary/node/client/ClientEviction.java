@@ -9,6 +9,7 @@ import io.granary.node.process.MemoryPressure;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -34,6 +35,8 @@ final class ClientEviction {
     private final LongSetting memory;
     private final MemoryBudget budget;
     private final LongAdder evicted = new LongAdder();
+    /** The size of all socket buffers at the latest scan of {@link #evictForSockets}, or their smallest size since. */
+    private final AtomicLong scannedSocketBytes = new AtomicLong();
 
     ClientEviction(Configuration configuration, MemoryBudget budget) {
         this.budget = budget;
@@ -65,7 +68,19 @@ final class ClientEviction {
         return connections >= ASSURED_CONNECTIONS && budget.refuses(-budget.limit().reserveBytes());
     }
 
-    boolean areSocketsTooFull() {
+    /** As {@link #evict}, if socket buffers have grown into the reserve. A scan costs a system call for each client. */
+    void evictForSockets(Collection<ClientSession> sessions, NodeLog log) {
+        boolean tooFull = areSocketsTooFull();
+        long bytes = budget.ledger().socketBytes();
+        long scanned = scannedSocketBytes.get();
+        if (bytes < scanned) {
+            scannedSocketBytes.set(bytes);
+        } else if (tooFull && bytes - scanned > budget.limit().keptBytes() && scannedSocketBytes.compareAndSet(scanned, bytes)) {
+            evict(sessions, log);
+        }
+    }
+
+    private boolean areSocketsTooFull() {
         return budget.isLimited() && budget.measuredPressure().reaches(MemoryPressure.SHORT)
                 && budget.ledger().socketBytes() > budget.limit().keptBytes();
     }

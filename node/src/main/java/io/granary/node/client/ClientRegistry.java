@@ -312,9 +312,7 @@ public final class ClientRegistry {
 
     /** As {@link #evictClients}, if socket buffers have exhausted the memory. */
     void evictForSockets() {
-        if (limits.eviction().areSocketsTooFull()) {
-            evictClients();
-        }
+        limits.eviction().evictForSockets(sessions.values(), log);
     }
 
     /** Whether the process has no memory for what is left after a client has run requests or received bytes. On its event loop. */

@@ -126,7 +126,8 @@ public final class ActiveDefrag {
         if (!mayWork() || !compaction.work(tolerated, visitsMax.value(), () -> clock.nanos() - nowNanos >= sliceNanos)) {
             endedNanos.addAndGet(currentNanos());
             effort = 0;
-            if (mayWork()) {
+            // the gaps of a flush are above this, and close by themselves
+            if (mayWork() && compaction.wastedBytes() <= tolerated) {
                 condition.budget().sizing().gapsHaveSettled();
             }
             return IDLE;

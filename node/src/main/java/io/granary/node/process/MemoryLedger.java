@@ -47,6 +47,11 @@ public final class MemoryLedger {
         return uncounted == null ? 0 : Math.max(0, uncounted.bytes(countedBytes(), limit.bytesOrMax()));
     }
 
+    /** Whether the files of a tmpfs count towards the limit. */
+    public boolean includesTmpfs() {
+        return meter != null && meter.includesTmpfs();
+    }
+
     /** The part of {@link #runtimeBytes} that the kernel holds in socket buffers, at the latest measurement. */
     public long socketBytes() {
         return meter == null ? 0 : meter.socketBytes();

@@ -9,6 +9,11 @@ public interface MemoryMeter {
     /** The memory that counts towards a limit, which may be lower than that of the system; 0 where the system does not tell. */
     long usedBytes(long limitBytes);
 
+    /** Whether the latest {@link #usedBytes} include the files of a tmpfs. */
+    default boolean includesTmpfs() {
+        return true;
+    }
+
     /** The part of the latest {@link #usedBytes} that is in socket buffers. */
     default long socketBytes() {
         return 0;

@@ -13,6 +13,7 @@ public final class ProcessMemory implements MemoryMeter {
     private final @Nullable ControlGroup group = ControlGroup.ofThisProcess();
     private volatile ControlGroup.Limit groupLimit = ControlGroup.Limit.NONE;
     private volatile long socketBytes;
+    private volatile boolean measuresGroup;
     private final GrownHeap heap = new GrownHeap(Runtime.getRuntime()::totalMemory, System::gc);
 
     @Override
@@ -28,10 +29,16 @@ public final class ProcessMemory implements MemoryMeter {
     public long usedBytes(long limitBytes) {
         long own = Machine.residentBytes(limitBytes / CODE_DIVISOR);
         ControlGroup.Limit limit = groupLimit;
-        ControlGroup.Usage usage =
-                limit.group() == null || limitBytes < limit.bytes() ? new ControlGroup.Usage(own, 0) : limit.group().usage(own);
+        ControlGroup measured = limitBytes < limit.bytes() ? null : limit.group();
+        ControlGroup.Usage usage = measured == null ? new ControlGroup.Usage(own, 0) : measured.usage(own);
+        measuresGroup = measured != null;
         socketBytes = usage.socketBytes();
         return usage.bytes();
+    }
+
+    @Override
+    public boolean includesTmpfs() {
+        return measuresGroup;
     }
 
     @Override

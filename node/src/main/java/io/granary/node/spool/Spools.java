@@ -94,7 +94,7 @@ public final class Spools implements AutoCloseable {
 
     /** Fails if the folder is a tmpfs, and the node has no memory for so many further bytes in it. May wait for the disk. */
     public void requireMemoryForFile(long bytes) throws IOException {
-        if (budget.ledger().isMeasured() && !budget.tryReclaim(bytes) && folder.isMemory()) {
+        if (budget.ledger().includesTmpfs() && budget.roomBytes() < bytes && folder.isMemory() && !budget.tryReclaim(bytes)) {
             throw new IOException("its file takes memory, and " + budget.report().shortage());
         }
     }

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The definitions are data of the store ({@link Catalog}). When they change, here or on the primary, this class makes and drops indexes
  * accordingly. A new index reads all keys in steps, also before the next search.
  *
- * <p>At the memory limit, this work pauses, and searches fail. A new index is then abandoned: see {@link UnfitIndexes}.
+ * <p>At the memory limit, this work pauses, and searches fail. A new index is then abandoned: see {@link UnfitIndexes}. If far too
+ * many notes pile up meanwhile, all indexes begin again.
  */
 public final class Indexes implements KeyFollower {
 
@@ -43,6 +44,8 @@ public final class Indexes implements KeyFollower {
     private static final int CHECKED_BY_WRITER = 4;
     /** The notes of one step: less than a millisecond for usual documents. */
     private static final int NOTES_OF_A_STEP = 32;
+    /** Enough memory to index the most notes that may wait, if each is a large vector. */
+    private static final long ROOM_FOR_NOTES_BYTES = 128 << 20;
 
     private final IndexedKeys keys;
     private final NavigableMap<String, Index> indexes = new TreeMap<>();
@@ -302,7 +305,8 @@ public final class Indexes implements KeyFollower {
      * and push out other keys or find no room.
      */
     private boolean writersApplyNotes() {
-        return searchWaits || changes.areTooMany() || sweeps.isMemoryFull(nowMs) || memory().fixedRoomBytes() < memory().pageBytes() / 2;
+        return searchWaits || changes.areTooMany() || sweeps.isMemoryFull(nowMs)
+                || memory().fixedRoomBytes() < Math.min(ROOM_FOR_NOTES_BYTES, memory().pageBytes() / 2);
     }
 
     private void helpToSweep() {
