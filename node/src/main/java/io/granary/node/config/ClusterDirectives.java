@@ -53,7 +53,7 @@ final class ClusterDirectives {
             number("cluster-replica-validity-factor", 0, Integer.MAX_VALUE, 10,
                     "A replica does not start an election after it was disconnected for more than this number of node "
                             + "timeouts; 0 for no limit.")
-                    .alias("cluster-slave-validity-factor").effective(),
+                    .alias("cluster-slave-validity-factor").softDefault().effective(),
             flag("cluster-replica-no-failover", false,
                     "A replica never starts an election itself.").alias("cluster-slave-no-failover")
                     .effective().ofNode(),

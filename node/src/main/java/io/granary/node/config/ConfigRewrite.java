@@ -62,7 +62,7 @@ final class ConfigRewrite {
             readOld();
             List<Setting> written = Stream.of(configuration.settings()).filter(this::isWritten).toList();
             for (Setting setting : written) {
-                write(setting.name(), setting.directive().syntax().rewrite(setting.directive(), setting.raw()));
+                write(setting.name(), linesOf(setting));
             }
             DeclaredUsers users = configuration.users();
             List<String> declared = unchangedToo || users.areUnsaved() ? users.lines() : null;
@@ -77,6 +77,13 @@ final class ConfigRewrite {
         } catch (IOException failure) {
             throw new BadValueException("Rewriting config file: " + DiskReason.of(failure));
         }
+    }
+
+    private static List<RewriteLine> linesOf(Setting setting) {
+        Directive directive = setting.directive();
+        boolean forced = directive.hasSoftDefault() && setting.isChosen();
+        return directive.syntax().rewrite(directive, setting.raw()).stream()
+                .map(line -> new RewriteLine(line.text(), forced || line.forced())).toList();
     }
 
     private boolean isWritten(Setting setting) {

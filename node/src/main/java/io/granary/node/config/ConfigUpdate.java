@@ -14,6 +14,7 @@ final class ConfigUpdate {
     private final List<String> names = new ArrayList<>();
     private final List<Setting> settings = new ArrayList<>();
     private final List<String> before = new ArrayList<>();
+    private final List<Setting> atSoftDefault = new ArrayList<>();
     private final List<ChangeListener> called = new ArrayList<>();
 
     ConfigUpdate(Configuration configuration, List<String> words, boolean guardedAllowed) {
@@ -39,9 +40,11 @@ final class ConfigUpdate {
             restore();
             throw failed(names.getFirst(), contradiction);
         }
+        settings.stream().filter(Setting::isAtSoftDefault).forEach(atSoftDefault::add);
+        atSoftDefault.forEach(Setting::markChosen);
         for (int i = 0; i < settings.size(); i++) {
             Setting setting = settings.get(i);
-            if (setting.directive().isReloaded() || !setting.raw().equals(before.get(i))) {
+            if (setting.directive().isReloaded() || atSoftDefault.contains(setting) || !setting.raw().equals(before.get(i))) {
                 call(setting, names.get(i));
             }
         }
@@ -98,6 +101,7 @@ final class ConfigUpdate {
     }
 
     private void restore() {
+        atSoftDefault.forEach(Setting::unmarkChosen);
         for (int i = 0; i < settings.size(); i++) {
             settings.get(i).assign(before.get(i));
         }

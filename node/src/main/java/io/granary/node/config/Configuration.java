@@ -303,6 +303,12 @@ public final class Configuration {
         return setting == null ? null : setting.name();
     }
 
+    /** Whether there is such a setting, and this value would change it. */
+    public boolean isChange(String name, String value) {
+        Setting setting = byName.get(name);
+        return setting != null && (setting.isAtSoftDefault() || !setting.raw().equals(value));
+    }
+
     /** The value of a setting as CONFIG GET shows it, or null if there is no such setting. */
     public @Nullable String rawValue(String name) {
         Setting setting = byName.get(name);

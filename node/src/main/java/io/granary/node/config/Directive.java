@@ -33,6 +33,9 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
     /** A tool sets the value to note something. CONFIG REWRITE leaves it out, because it is no wish of the operator. */
     private static final int NOTE = 256;
 
+    /** The default value has another effect if the operator has set it. So setting it is a change, which CONFIG REWRITE saves. */
+    private static final int SOFT_DEFAULT = 512;
+
     static Directive of(String name, ValueSyntax syntax, String initial, String summary) {
         return new Directive(name, null, syntax, initial, 0, summary);
     }
@@ -93,6 +96,10 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
         return with(EFFECTIVE);
     }
 
+    Directive softDefault() {
+        return with(SOFT_DEFAULT);
+    }
+
     Directive reloaded() {
         return with(RELOADED);
     }
@@ -139,6 +146,10 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
 
     boolean isKeptWhileLoading() {
         return (traits & KEPT_WHILE_LOADING) != 0;
+    }
+
+    boolean hasSoftDefault() {
+        return (traits & SOFT_DEFAULT) != 0;
     }
 
     boolean isReloaded() {

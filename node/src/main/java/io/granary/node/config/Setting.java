@@ -58,6 +58,16 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
         return chosen;
     }
 
+    /** Whether setting even the present value would have an effect. */
+    final boolean isAtSoftDefault() {
+        return directive.hasSoftDefault() && !chosen;
+    }
+
+    /** Takes {@link #markChosen} back, after a refused CONFIG SET. */
+    final void unmarkChosen() {
+        chosen = false;
+    }
+
     final void markChosen() {
         chosen = true;
     }

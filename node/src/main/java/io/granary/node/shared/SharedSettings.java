@@ -118,9 +118,8 @@ public final class SharedSettings {
         refusals.clear();
         boolean complete = true;
         for (SharedEntry entry : document.entries(SharedKind.SETTING)) {
-            String present = configuration.rawValue(entry.name());
             String value = value(entry);
-            if (present != null && value != null && !configuration.deferToPromise(entry.name(), value) && !value.equals(present)) {
+            if (value != null && !configuration.deferToPromise(entry.name(), value) && configuration.isChange(entry.name(), value)) {
                 complete &= set(entry.name(), value);
             }
         }

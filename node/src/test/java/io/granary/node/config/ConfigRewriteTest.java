@@ -27,6 +27,16 @@ class ConfigRewriteTest {
     }
 
     @Test
+    void aValidityFactorOfTheOperatorIsWrittenEvenIfItEqualsTheDefault() throws Exception {
+        String factor = "cluster-replica-validity-factor";
+        Path file = Files.createFile(folder.resolve("n.conf"));
+        Configuration configuration = read(file);
+        configuration.set(List.of(factor, "10"), false);
+        configuration.rewrite();
+        assertThat(read(file).number(factor).isChosen()).isTrue();
+    }
+
+    @Test
     void onlyChangedDirectivesAreWritten() throws Exception {
         Path file = Files.writeString(folder.resolve("n.conf"), """
                 # A node

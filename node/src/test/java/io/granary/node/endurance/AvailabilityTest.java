@@ -163,6 +163,14 @@ class AvailabilityTest {
         requireOutageUntilAllRun();
     }
 
+    @Simulated
+    void aValidityFactorFromConfigSetCountsAtOnceOnAllNodes() throws IOException {
+        form(2, "--cluster-shared", "settings");
+        assertThat(PlayCluster.ask(primary.port(), "CONFIG", "SET", "cluster-replica-validity-factor", "10")).isEqualTo("OK");
+        loseTheMajorityForLong();
+        requireOutageUntilAllRun();
+    }
+
     private void loseTheMajorityForLong() throws IOException {
         third.terminate();
         requireSteadyService();
