@@ -182,13 +182,21 @@ final class Outage {
         if (left.size() - 1 < replicasToWrite(primary)) {
             return Optional.of(new Harm(refusal + "because of min-replicas-to-write", oneMoreReplica(primary)));
         }
-        // a new primary begins by waiting for all replicas that its predecessor has counted
         long counted = ClusterPromise.counted(primary);
+        if (counted > 0 && left.equals(List.of(primary)) && hasSeveralReplicas(primary)) {
+            return Optional.of(new Harm(refusal + "without a second copy", oneMoreReplica(primary)));
+        }
+        // a new primary begins by waiting for all replicas that its predecessor has counted
         if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
             return Optional.of(new Harm(refusal + "while it waits for a silent replica",
                     Remedy.own("Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes"))));
         }
         return Optional.empty();
+    }
+
+    /** With a write quorum, such a primary never excludes its last replica. A replica that is down still belongs to the shard. */
+    private boolean hasSeveralReplicas(NodeReport primary) {
+        return survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).count() > 1;
     }
 
     /** Other servers and earlier releases only show whether there is such a limit. */

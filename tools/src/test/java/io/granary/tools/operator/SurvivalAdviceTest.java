@@ -122,6 +122,14 @@ class SurvivalAdviceTest extends WithOperator {
 
     @Simulated
     @Tag("system")
+    void aQuorumWithTwoReplicasNeedsOneOfThem() throws IOException {
+        try (Site site = site(Setting.PROMISE, "baa cde dec")) {
+            assertThat(follow(site)).singleElement().asString().contains("machine a", "without a second copy");
+        }
+    }
+
+    @Simulated
+    @Tag("system")
     void aPrimaryThatNeverWritesAloneNeedsASecondReplica() throws IOException {
         try (Site site = site(Setting.NEVER_ALONE, "ab bc ca")) {
             assertThat(follow(site)).hasSize(3).allMatch(line -> line.contains("min-replicas-to-write"));
