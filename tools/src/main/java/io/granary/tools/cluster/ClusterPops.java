@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 public record ClusterPops(List<NodeReport> lacking, boolean wanted) {
 
-    private static final String FIELD = "pop_delivery";
+    static final String FIELD = "pop_delivery";
     private static final String AT_LEAST_ONCE = "at-least-once";
 
     /** Empty if no node reports the setting. */

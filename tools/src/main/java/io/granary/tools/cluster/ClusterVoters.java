@@ -95,6 +95,18 @@ public final class ClusterVoters {
                 seats(), staying);
     }
 
+    /** The voters with a new member, if it completes a named list that is too short, even in number, or has an empty seat. */
+    Optional<List<NodeReport>> completedBy(NodeReport newcomer) {
+        int wanted = Math.max(USUAL, seats() % 2 == 0 ? seats() + 1 : seats());
+        // a voter that is down keeps its seat until del-node passes it on
+        if (!areNamed() || areChanging() || lackMajority() || includes(newcomer) || nodes().size() == wanted
+                || !nodes().stream().allMatch(NodeReport::reachable)) {
+            return Optional.empty();
+        }
+        List<NodeReport> kept = Stream.concat(nodes().stream(), Stream.of(newcomer)).toList();
+        return Optional.of(filled(kept, wanted, _ -> true)).filter(list -> list.size() == wanted);
+    }
+
     /** The voters after a lost majority. */
     public List<NodeReport> survivors() {
         return among(_ -> true);
@@ -149,15 +161,16 @@ public final class ClusterVoters {
 
     // ---- reports ----
 
-    /** The warnings about a named list, and about witnesses that are not on it. */
+    /** The findings about a named list, and about witnesses that are not on it. */
     public List<Finding> findings() {
         List<Finding> found = new ArrayList<>();
         if (areChanging()) {
             return found;
         }
         if (areNamed() && seats() < USUAL) {
-            found.add(weak("the cluster has only " + Phrases.count(seats(), "voter", "voters") + ", and stops if a voter fails",
-                    FailureDomain.NODE));
+            found.add(new Finding(survey.answering().size() < USUAL ? Kind.VOTERS_WEAK : Kind.VOTER_MISSING,
+                    "the cluster has only " + Phrases.count(seats(), "voter", "voters") + ", and stops if a voter fails",
+                    improvement(FailureDomain.NODE), List.of(), SlotSet.EMPTY));
         } else if (areNamed() && seats() % 2 == 0) {
             found.add(weak("the number of voters is even: " + seats() + " survive no more failures than " + (seats() - 1),
                     FailureDomain.NODE));

@@ -104,6 +104,8 @@ public record Finding(
         SURVIVAL_SHORT(false),
         /** The named voters are too few, even in number, or mostly in one place; or a witness is not among them. */
         VOTERS_WEAK(false),
+        /** The cluster has three nodes or more, but fewer than three named voters. */
+        VOTER_MISSING(true),
         /** The nodes of Granary run different builds, as during an upgrade. */
         BUILDS_DIFFER(false);
 

@@ -4,6 +4,8 @@ import io.granary.node.config.Promise;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Keeps a node that joins from weakening a linearizable cluster. */
@@ -63,6 +65,39 @@ public final class JoiningPromise {
         if (promise.isLinearizable() && NodePromise.of(newcomer).isPresent() && !deadline.await(() -> difference().isEmpty())) {
             throw new IOException(difference().orElse(newcomer.address() + " has got the promise late") + "; add-node may be repeated");
         }
+    }
+
+    /**
+     * Raises the persistence and the pop delivery of a new replica to those of its primary, in a cluster with named voters and a write
+     * quorum. Call this before the replica confirms writes. Returns what the operator still has to do; empty if no setting was missing.
+     */
+    public Optional<String> copySettings(NodeReport primary) throws IOException {
+        if (!survey.voters().areNamed() || ClusterPromise.counted(primary) < 0) {
+            return Optional.empty();
+        }
+        String settings = missingSettings(NodeReport.of(newcomer.address(), links.access()), primary);
+        if (settings.isEmpty()) {
+            return Optional.empty();
+        }
+        String outcome = " now has the settings of its primary";
+        try {
+            links.call(newcomer, (Object[]) ("CONFIG SET " + settings).split(" ", -1));
+        } catch (ErrorReply refused) {
+            outcome = " refuses the settings of its primary (" + refused.getMessage() + ")";
+        }
+        return Optional.of(newcomer.address() + outcome + ". Add them to its configuration file: " + settings);
+    }
+
+    private static String missingSettings(NodeReport replica, NodeReport primary) {
+        List<String> missing = new ArrayList<>();
+        if (Durability.of(primary).exceeds(replica)) {
+            missing.add(Durability.of(primary).settings);
+        }
+        if (primary.info().text(ClusterPops.FIELD).equals("at-least-once")
+                && replica.info().text(ClusterPops.FIELD).equals("at-most-once")) {
+            missing.add("pop-delivery at-least-once");
+        }
+        return String.join(" ", missing);
     }
 
     private Optional<String> difference() {

@@ -61,7 +61,8 @@ public final class LocalCluster {
                 .map(address -> Integer.toString(address.port())).toList();
         if (!left.isEmpty()) {
             throw new IOException(data + " has more nodes: " + String.join(", ", left) + "; a cluster needs all of its own, so"
-                    + " leave --nodes and --port away, or name another folder with --data");
+                    + " omit --nodes and --port. For another shape, name another directory with --data, or first delete this cluster"
+                    + " and its data with granary down --wipe");
         }
         return resumed;
     }
@@ -116,7 +117,7 @@ public final class LocalCluster {
 
     /**
      * Configures the user, the password and further directives of new nodes. Existing nodes keep their configuration, so they must
-     * already have these directives.
+     * already have these directives. New nodes also inherit the persistence of the existing ones.
      *
      * @param directives the lines for the node with an address
      */
@@ -129,8 +130,11 @@ public final class LocalCluster {
         if (!created.isEmpty() && user != null && (access.password() == null || !Users.isName(user))) {
             throw new IOException("new nodes need a password for the user " + user + ", whose name has no blanks");
         }
+        Optional<LocalNode> model = nodes.stream().filter(node -> !node.isNew()).findFirst();
         for (LocalNode node : created) {
-            node.configure(user, access.password(), directives.apply(node.address()));
+            List<String> own = directives.apply(node.address());
+            Stream<String> inherited = model.stream().flatMap(LocalNode::persistence);
+            node.configure(user, access.password(), Stream.concat(inherited.filter(line -> !own.contains(line)), own.stream()).toList());
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ public final class LocalNode {
     private static final int LOG_LINES_TO_SHOW = 5;
     private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
+    private static final Set<String> PERSISTENCE = Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "pop-delivery");
 
     private final Path folder;
     private final Address address;
@@ -155,6 +157,12 @@ public final class LocalNode {
         Files.writeString(configuration(),
                 text + "requirepass " + quoted + "\nmasterauth " + quoted + "\n"
                         + (user == null ? "" : "user " + quoted(user) + " on " + quoted('>' + password) + " ~* &* +@all\n"));
+    }
+
+    /** The directives of the configuration that decide what a crash loses, as lines. */
+    Stream<String> persistence() {
+        return ConfigExcerpt.of(configuration(), PERSISTENCE::contains).entrySet().stream()
+                .map(entry -> entry.getKey() + " " + (entry.getValue().isEmpty() ? "\"\"" : entry.getValue())).sorted();
     }
 
     /** Requires that the configuration has these lines, if there is one. */

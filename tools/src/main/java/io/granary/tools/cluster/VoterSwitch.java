@@ -32,6 +32,12 @@ public final class VoterSwitch {
         return survey.voters().areNamed() ? survey : set(survey.voters().best(), deadline);
     }
 
+    /** Gives a new member a vote if the cluster lacks a voter. Returns the voters afterwards; empty if they stay. */
+    public Optional<ClusterVoters> fillSeat(String id, Deadline deadline) throws IOException {
+        Optional<List<NodeReport>> voters = survey.find(id).flatMap(survey.voters()::completedBy);
+        return voters.isEmpty() ? Optional.empty() : Optional.of(set(voters.get(), deadline).voters());
+    }
+
     /** Names these voters. Without any, the primaries with slots vote. */
     public Survey set(List<NodeReport> voters, Deadline deadline) throws IOException {
         ClusterVoters present = survey.voters();

@@ -13,6 +13,7 @@ import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.VoterSwitch;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -31,7 +32,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Adds an empty node to a cluster.",
             "The node joins as a replica, or as a primary without slots, which you can then fill with `granary rebalance "
-                    + "--use-empty-primaries`. The command is safe to repeat."})
+                    + "--use-empty-primaries`. It gets a vote if that completes an odd number of named voters, three or more. "
+                    + "The command is safe to repeat."})
 final class AddNodeCommand implements Callable<Integer> {
 
     private static final Set<Kind> HINDRANCES = EnumSet.of(Kind.STATE_FAIL, Kind.SLOT_UNCOVERED, Kind.SLOT_OWNERS,
@@ -80,8 +82,13 @@ final class AddNodeCommand implements Callable<Integer> {
             }
             promise.awaitTakenOver(deadline);
             if (follows) {
+                promise.copySettings(primary).ifPresent(options.screen()::warn);
                 options.screen().say("... waiting until it has the data of " + primary.address());
                 require(Joining.follow(fresh, primary, links, deadline), "has not the data of " + primary.address());
+            }
+            if (survey.voters().areNamed()) {
+                new VoterSwitch(options.cluster(node), options.access()).fillSeat(fresh.id(), options.deadline())
+                        .ifPresent(voters -> options.screen().say("Voters: " + voters.text()));
             }
             return tell(survey, address, primary, added);
         }

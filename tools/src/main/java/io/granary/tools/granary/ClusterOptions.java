@@ -178,7 +178,12 @@ final class ClusterOptions {
     /** The node that the user has named by its ID, a unique prefix of the ID, or its address. */
     NodeReport node(Survey survey, String name) throws IOException {
         Optional<NodeReport> found = Words.isAddress(name) ? survey.find(address(name)) : survey.find(name);
-        return found.orElseThrow(() -> new IOException(
-                "no node " + name + " in this cluster; granary info shows the nodes and their ids"));
+        return found.orElseThrow(() -> new IOException("no node " + name + " in this cluster; " + hint(survey, name)));
+    }
+
+    private static String hint(Survey survey, String name) {
+        return survey.reports().stream().map(NodeReport::address).filter(address -> Integer.toString(address.port()).equals(name))
+                .findFirst().map(address -> "name a node by its ID or as HOST:PORT, such as " + address)
+                .orElse("granary info shows the nodes and their ids");
     }
 }

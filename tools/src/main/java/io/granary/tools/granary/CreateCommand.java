@@ -60,7 +60,8 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), !options.nodeGiven(), "create takes its nodes as HOST:PORT, without -h, -p and -u");
         List<Address> addresses = nodes.stream().map(options::address).map(Address::resolved).distinct().toList();
         Usage.require(options.spec(), replicas >= 0, "--replicas must be 0 at least");
-        Usage.require(options.spec(), !promise || replicas > 0, "--promise needs a replica of each primary: add --replicas 1");
+        Usage.require(options.spec(), !promise || replicas > 0,
+                "--promise needs a replica of each primary: add --replicas 1, or --replicas 2 for one shard of three nodes");
         int least = PRIMARIES_LEAST * (1 + replicas);
         Usage.require(options.spec(), voters || addresses.size() >= least, "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least
                 + " nodes with --replicas " + replicas + ". With --voters, one primary is enough");

@@ -139,7 +139,8 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
         Usage.require(spec, !promise || !LocalCluster.existing(data.path()).nodes().isEmpty() || replicas(cluster) > 0,
-                "--promise needs a replica of each primary: six nodes, or --replicas 1");
+                "--promise needs a replica of each primary: "
+                        + (count == ClusterVoters.USUAL ? "add --replicas 2 for one shard of three nodes" : "six nodes, or --replicas 1"));
         Usage.require(spec, !voters || witness || replicas != null || cluster.replicasByDefault() > 0 || !cluster.isNew(),
                 VotersCommand.NEEDS_REPLICAS);
         voters |= witness;

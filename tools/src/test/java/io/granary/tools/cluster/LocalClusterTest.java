@@ -131,6 +131,15 @@ class LocalClusterTest {
     }
 
     @Test
+    void aNewNodeInheritsThePersistenceOfTheCluster() throws IOException {
+        Path data = folder.resolve("data");
+        List<String> persistence = List.of("appendonly yes", "appendfsync always", "save \"\"", "pop-delivery at-least-once");
+        LocalCluster.of(data, 7301, 3).configure(Access.within(TIMEOUT_MS), _ -> persistence);
+        LocalCluster.resumed(data, null, 4).configure(Access.within(TIMEOUT_MS), _ -> List.of());
+        assertThat(Files.readAllLines(new LocalNode(data, 7304).configuration())).containsAll(persistence);
+    }
+
+    @Test
     void noNodeOfTheDataFolderIsLeftOut() throws IOException {
         Path data = folder.resolve("data");
         for (int port : new int[] {7301, 7302, 7304}) {
@@ -141,7 +150,7 @@ class LocalClusterTest {
         assertThat(LocalCluster.resumed(data, null, null).addresses())
                 .containsExactly(Address.local(7301), Address.local(7302), Address.local(7304));
         assertThatThrownBy(() -> LocalCluster.resumed(data, null, 2)).isInstanceOf(IOException.class)
-                .hasMessageContaining("has more nodes: 7304;").hasMessageContaining("--nodes");
+                .hasMessageContaining("has more nodes: 7304;").hasMessageContaining("--nodes").hasMessageContaining("down --wipe");
         assertThatThrownBy(() -> LocalCluster.resumed(data, 7302, 3)).isInstanceOf(IOException.class)
                 .hasMessageContaining("has more nodes: 7301;");
     }

@@ -128,6 +128,39 @@ class VotersVerbTest extends WithOperator {
     }
 
     @Simulated
+    void aReplacementGetsTheVoteAndTheSettingsInEitherOrder() throws IOException {
+        List<String> commands = List.of("del-node @0 @2", "add-node @3 @0 --replica");
+        for (List<String> order : List.of(commands, commands.reversed())) {
+            try (Site site = threeNodes()) {
+                type(site, 0, "call @0 CONFIG SET pop-delivery at-least-once");
+                Clients clients = new Clients(site);
+                clients.fill();
+                lose(site, 2);
+                site.newServer("", Site.OLD_PASSWORD, "--appendonly", "no", "--appendfsync", "no");
+                type(site, 0, order.getFirst());
+                assertThat(voters(type(site, 0, order.getLast()))).containsExactly("@0", "@1", "@3");
+                Pause.ms(3L * NODE_TIMEOUT_MS);
+                assertThat(type(site, 0, "call @0 INFO promise --only-node @3")).contains("aof_fsync:always", "pop_delivery:at-least-once");
+                assertThat(type(site, 0, "check @0")).doesNotContain("warning");
+
+                lose(site, 0);
+                assertThat(clients.work(true)).isEqualTo(SERVED);
+                clients.requireWrites(SlotSet.EMPTY);
+            }
+        }
+    }
+
+    @Simulated
+    void twoVotersAmongThreeNodesFailTheCheck() throws IOException {
+        try (Site site = threeNodes()) {
+            type(site, 0, "voters @0 --set @0,@1");
+            assertThat(type(site, 3, "check @0")).contains("only 2 voters");
+            repair(site, new Clients(site), operator(site));
+            assertThat(voters(type(site, 0, "voters @0"))).containsExactly("@0", "@1", "@2");
+        }
+    }
+
+    @Simulated
     void eachWayOutOfALostMajorityStatesTheLossAndAsks() throws IOException {
         for (String way : List.of("voters @0 --force", "failover @2 --takeover", "fix @2 --fix-with-unreachable-primaries")) {
             try (Site site = threeNodes()) {
@@ -183,6 +216,7 @@ class VotersVerbTest extends WithOperator {
     @Simulated
     void aClusterThatShrinksIsOfferedVotersButGetsNone() throws IOException {
         try (Site site = formed(Setting.DEFAULT, 3, 0)) {
+            assertThat(type(site, 1, "rebalance @0 --weight " + site.servers().getLast().port() + "=0")).contains("HOST:PORT, such as @2");
             assertThat(type(site, 0, "rebalance @0 --weight @2=0")).contains("needs named voters. Run granary voters");
             assertThat(type(site, 0, "voters @0 --json")).containsPattern("\"named\" ?: ?false");
         }
