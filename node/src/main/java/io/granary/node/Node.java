@@ -283,6 +283,10 @@ public final class Node implements Server {
         return peers.agreement().hasArrived();
     }
 
+    public Configuration configuration() {
+        return base.configuration();
+    }
+
     /** The node's part in replication. */
     public Replication replication() {
         return copies.replication();

@@ -332,7 +332,7 @@ public final class TestCluster implements AutoCloseable {
 
     /**
      * Waits until clients can use every slot: each has a running primary that serves it, and the running replicas are in sync.
-     * Nodes that the test has killed or paused may stay so.
+     * With a write quorum, they also count for it, so that they can be elected. Nodes that the test has killed or paused may stay so.
      */
     public void awaitOk() {
         await(this::isOk, "not all slots are served");
@@ -340,12 +340,22 @@ public final class TestCluster implements AutoCloseable {
 
     private boolean isOk() {
         List<EmbeddedNode> nodes = serving();
-        Set<Integer> ports = ConcurrentHashMap.newKeySet();
-        nodes.forEach(node -> ports.add(node.port()));
         return !nodes.isEmpty() && nodes.stream().allMatch(node -> {
             ClusterView view = node.view();
-            return view.ok() && node.isInSync() && view.ranges().stream().allMatch(range -> ports.contains(range.owner().port()));
-        });
+            return view.ok() && node.isInSync() && view.ranges().stream().allMatch(range -> isUndisputed(range, nodes));
+        }) && nodes.stream().allMatch(node -> node.view().myself().isPrimary() || canTakeOver(node, nodes));
+    }
+
+    /** Whether the owner runs, and no other node claims the range. Just after a failover, the former primary still does. */
+    private static boolean isUndisputed(ClusterView.OwnedRange range, List<EmbeddedNode> nodes) {
+        return nodes.stream().filter(node -> node.view().isMine(range.first())).map(EmbeddedNode::port).toList()
+                .equals(List.of(range.owner().port()));
+    }
+
+    /** A replica with a full disk may not count for as long as the test leaves it so. */
+    private boolean canTakeOver(EmbeddedNode replica, List<EmbeddedNode> nodes) {
+        return disk(replica).isFull() || nodes.stream().filter(node -> node.id().equals(replica.view().myself().primary()))
+                .allMatch(primary -> primary.view().myself().isPrimary() && !replica.awaitsWriteQuorumOf(primary));
     }
 
     /** Waits until all nodes run, know each other and serve. */
@@ -365,6 +375,7 @@ public final class TestCluster implements AutoCloseable {
         List.copyOf(paused).forEach(this::resume);
         nodes().stream().filter(node -> !node.isRunning()).forEach(this::restart);
         cluster.awaitOk();
+        awaitOk();
     }
 
     /** Waits for a condition. */

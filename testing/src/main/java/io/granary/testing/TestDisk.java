@@ -24,6 +24,10 @@ final class TestDisk implements Disk {
         full = false;
     }
 
+    boolean isFull() {
+        return full;
+    }
+
     private void demandRoom(Path file) throws FileSystemException {
         if (full) {
             throw new FileSystemException(file.toString(), null, "No space left on device");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import java.time.Duration;
@@ -25,6 +26,22 @@ class SilentNodesTest {
 
     private static Jedis direct(EmbeddedNode node) {
         return new Jedis("127.0.0.1", node.port(), (int) TestCluster.TIMEOUT.toMillis());
+    }
+
+    @Simulated(seeds = 3)
+    void withAWriteQuorumTheNextFailoverIsPossibleAfterAwaitOk() {
+        ClusterPlan plan = ClusterPlan.of(1, 2, "--cluster-write-quorum", "majority", "--logfile", "log").withVoters();
+        try (TestCluster cluster = TestCluster.start(plan)) {
+            cluster.awaitOk();
+            EmbeddedNode successor = cluster.replicasOf(cluster.primaryOf("job")).getFirst();
+            cluster.failover(successor);
+            cluster.awaitOk();
+
+            cluster.isolate(successor);
+            cluster.kill(successor);
+            cluster.awaitOk();
+            assertThat(cluster.primaryOf("job")).isNotSameAs(successor);
+        }
     }
 
     @Simulated

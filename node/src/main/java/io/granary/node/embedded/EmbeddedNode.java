@@ -1,6 +1,7 @@
 package io.granary.node.embedded;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
@@ -89,6 +90,20 @@ public final class EmbeddedNode {
     public boolean isInSync() {
         ReplicationState replication = running().replication().state();
         return view().myself().isPrimary() ? !replication.isReplica() : replication.connected();
+    }
+
+    /** Whether this replica has yet to learn that it counts for the write quorum of its primary. Until then, it cannot be elected. */
+    public boolean awaitsWriteQuorumOf(EmbeddedNode primary) {
+        String zone = view().myself().zone();
+        String primaryZone = primary.view().myself().zone();
+        boolean eligible = switch (primary.running().configuration().choice("cluster-write-quorum").value()) {
+            case "no" -> false;
+            case "zones" -> !zone.isEmpty() && !primaryZone.isEmpty() && !zone.equals(primaryZone);
+            default -> true;
+        };
+        CountedReplicas counted = running().replication().counted();
+        return eligible
+                && (counted == null || !counted.nodes().contains(id()) || counted.configEpoch() < primary.view().myself().configEpoch());
     }
 
     /** Starts the node; {@link IllegalStateException} with its reason if it cannot start. */
