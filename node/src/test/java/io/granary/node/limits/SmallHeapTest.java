@@ -107,14 +107,14 @@ final class SmallHeapTest {
 
     /**
      * The sizes of rows are estimated. The limits of the whole heap leave out the young generation, and count the node's own objects. The
-     * class path of the tests doubles these.
+     * class path of the tests doubles these, to 18 MB. A full collection may also leave 5 % of the old generation uncompacted.
      */
     private static long slack(Row row) {
         return switch (row.limit()) {
             case "watched keys" -> 1;
             case REPLY_OF_NODE -> 4 * KB;
             case "rows and groups of running searches" -> 10 * MB;
-            case "values of running scripts and functions", EVERYTHING -> 32 * MB;
+            case "values of running scripts and functions", EVERYTHING -> 35 * MB;
             default -> 0;
         };
     }
