@@ -81,7 +81,9 @@ final class LastRequests {
     /** A client that is gone looks like one that only reads replies. So it does not keep its connection for long. */
     private void closeLater() {
         session.channel().eventLoop().schedule(() -> {
-            if (needNoClient() && !session.closing()) {
+            // a forwarding node also closes its side for a client that still waits
+            boolean owesReply = session.standalone() && session.suspension().withholds();
+            if (owesReply || (needNoClient() && !session.closing())) {
                 closeLater();
             } else {
                 session.close();

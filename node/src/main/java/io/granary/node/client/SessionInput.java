@@ -150,17 +150,21 @@ final class SessionInput {
         }
         Channel channel = session.channel();
         boolean taken = !session.suspension().suspended()
-                || ((session.suspension().awaitsReply() || isPopping()) && waiting.size() < READ_AHEAD_BYTES);
+                || ((session.suspension().awaitsReply() || watchesForClose()) && waiting.size() < READ_AHEAD_BYTES);
         boolean read = taken && !session.closing() && (channel.isWritable() || session.follower() != null);
         if (channel.config().isAutoRead() != read && !session.closing()) {
             channel.config().setAutoRead(read);
         }
     }
 
-    /** Only a read shows that the client of a delayed pop has closed the connection. */
-    private boolean isPopping() {
+    /**
+     * Only a read shows that a waiting client has closed the connection. Its pop must not run then, and its write at the standalone port
+     * must not wait for the quorum forever.
+     */
+    private boolean watchesForClose() {
         Command<?> last = session.profile().lastCommand();
-        return last != null && last.is(CommandFlag.POP) && !session.hasClosedInput();
+        return !session.hasClosedInput()
+                && (session.standalone() || session.transaction().open() || (last != null && last.is(CommandFlag.POP)));
     }
 
     /** A client that is still sending a request gets the reason. */

@@ -87,9 +87,16 @@ class LinearizableReadsTest {
             assertThat(writer.request("SET", "k", "new").isSilent(5000)).as("a write that has run waits for the replica").isTrue();
             assertThat(later.request("SET", "l", "new").isSilent(1000)).as("a later write waits for the quorum").isTrue();
             assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed");
+            try (Connection impatient = Connection.raw(port)) {
+                assertThat(impatient.request("SET", "abandoned", "new").isSilent(100)).isTrue();
+            }
+            writer.sendNoMore();
+            assertThat(writer.isSilent(6000)).as("the reply also waits for a client that has closed its side").isTrue();
             cuts.heal();
             assertThat(writer.reply()).isEqualTo("OK");
             assertThat(later.reply()).isEqualTo("OK");
+            assertThat(later.isSilent(200)).isTrue();
+            assertThat(later.cli("GET", "abandoned")).isEqualTo("(nil)");
         }
     }
 
