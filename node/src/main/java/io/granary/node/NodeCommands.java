@@ -134,7 +134,7 @@ final class NodeCommands {
     }
 
     private void addMessages(List<List<? extends Command<? super NodeCall>>> families) {
-        families.add(new PubSubCommands(clients.channels(), peers.ports()::replicasServeClients).table());
+        families.add(new PubSubCommands(clients.channels(), storage.propagation(), peers.ports()::replicasServeClients).table());
         families.add(new PubSubReports(clients.channels()).table());
         families.add(new TrackingCommands(clients.tracking()).table());
     }

@@ -27,6 +27,11 @@ public final class Propagation implements UnitLog {
         /** Whether this follower wants the changes of a slot. The lock of the slot is held. */
         boolean follows(int slot);
 
+        /** What the receiver of the changes understands. */
+        default FeatureLevel level() {
+            return FeatureLevel.LATEST;
+        }
+
         /** Receives changes of one slot, like {@link UnitLog#append}. It must neither wait nor do I/O. */
         void append(Effects unit);
     }
@@ -51,6 +56,16 @@ public final class Propagation implements UnitLog {
             unit.forEachPart(toFollowers);
         }
         return offset;
+    }
+
+    /** Whether each migration that follows a slot has a feature level. The lock of the slot is held. */
+    public boolean followersHave(FeatureLevel level, int slot) {
+        for (SlotFollower each : followers) {
+            if (each.follows(slot) && !each.level().includes(level)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void passOn(Effects part) {

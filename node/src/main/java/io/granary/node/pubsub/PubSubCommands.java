@@ -7,6 +7,7 @@ import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 import static io.granary.slots.command.CommandFlag.PUBSUB;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.node.changes.Propagation;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.ChannelUse;
 import io.granary.slots.command.Command;
@@ -17,6 +18,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.BitSet;
 import java.util.List;
@@ -26,11 +28,13 @@ import java.util.function.BooleanSupplier;
 public final class PubSubCommands {
 
     private final ServedChannels channels;
+    private final Propagation propagation;
     private final BooleanSupplier replicasServeClients;
 
     /** @param replicasServeClients whether the replicas of a standalone server may have subscribers */
-    public PubSubCommands(ServedChannels channels, BooleanSupplier replicasServeClients) {
+    public PubSubCommands(ServedChannels channels, Propagation propagation, BooleanSupplier replicasServeClients) {
         this.channels = channels;
+        this.propagation = propagation;
         this.replicasServeClients = replicasServeClients;
     }
 
@@ -161,8 +165,10 @@ public final class PubSubCommands {
         if (server < 0) {
             return !call.keyspace().clustered();
         }
-        // an older replica would deliver the message to the subscribers of the cluster
-        return replicasServeClients.getAsBoolean() && call.allows(FeatureLevel.RELEASE_9);
+        // An older target of a slot migration would reject the message. An older replica would deliver it to the cluster's subscribers.
+        return replicasServeClients.getAsBoolean()
+                && propagation.followersHave(FeatureLevel.RELEASE_9, StandaloneDatabases.slotOfServer(server))
+                && call.allows(FeatureLevel.RELEASE_9);
     }
 
     private void publish(NodeCall call, TopicKind kind) {

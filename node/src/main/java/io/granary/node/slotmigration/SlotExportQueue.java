@@ -72,6 +72,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     private final MemoryBudget memory;
     private final LastUse lastUse;
     private final boolean sendsExpired;
+    private final FeatureLevel level;
     private final LargeValues largeValues;
 
     // Guarded by this, as all below.
@@ -124,6 +125,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         this.memory = spools.budget();
         this.lastUse = lastUse;
         this.sendsExpired = sendsExpired;
+        this.level = level;
         this.blocks = new RequestBlocks(allocator);
         this.records = new RecordRequests(blocks, lastUse.unit());
         this.held = new RequestBlocks(allocator);
@@ -168,6 +170,11 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     @Override
     public boolean follows(int slot) {
         return followed[slot];
+    }
+
+    @Override
+    public FeatureLevel level() {
+        return level;
     }
 
     @Override

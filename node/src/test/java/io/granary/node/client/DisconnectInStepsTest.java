@@ -3,6 +3,7 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.pubsub.PubSub;
@@ -24,7 +25,8 @@ class DisconnectInStepsTest {
     void theEndOfASessionLeavesMostOfItsNamesToLaterTasks(String command) {
         Keyspace keyspace = new Keyspace(NativeMemory.reserve(0, MemoryOptions.TEST), new KeyHash(1, 2), 1, false, 1);
         TableMemory tables = keyspace.clientTables();
-        PubSubCommands commands = new PubSubCommands(new ServedChannels(new PubSub(tables), List.of()), () -> false);
+        PubSubCommands commands = new PubSubCommands(
+                new ServedChannels(new PubSub(tables), List.of()), new Propagation(new UnreadLog()), () -> false);
         try (LoopFixture loop = new LoopFixture(commands.table(), () -> null, _ -> new UnreadLog(), keyspace)) {
             Peer gateway = loop.connect();
             StringBuilder request = new StringBuilder(command);

@@ -66,13 +66,14 @@ class TakenAddressTest {
     void noSentinelNamesThePortsOfAnotherCluster() {
         try (EmbeddedCluster ours = EmbeddedCluster.start(2); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
             String foreign = Integer.toString(StandalonePorts.open(theirs.node(0)));
+            cli(theirs.node(0).port(), "CONFIG", "SET", "slowlog-log-slower-than", "0");
             String owner = Integer.toString(StandalonePorts.open(ours.node(0)));
             StandalonePorts.open(ours.node(1));
             announce(ours, ours.node(0), theirs.node(0).port());
             int sentinel = StandalonePorts.open(ours.node(1), "sentinel-port");
             await().atMost(TIMEOUT).until(() -> cli(ours.node(1).port(), "PROBLEMS").contains("address-taken"));
             assertThat(cli(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")).doesNotContain(foreign);
-            assertThat(cli(theirs.node(0).port(), "INFO", "commandstats")).doesNotContain("cmdstat_cluster|ports");
+            assertThat(cli(theirs.node(0).port(), "SLOWLOG", "GET", "-1")).contains("node-id").doesNotContainIgnoringCase("ports");
 
             announce(ours, ours.node(0), ours.node(0).port());
             await().atMost(TIMEOUT).until(() -> cli(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").contains(owner));

@@ -146,6 +146,16 @@ class SlotExportQueueTest {
     }
 
     @Test
+    void anOlderTargetLimitsTheFeatureLevelOnlyOfItsSlots() {
+        Propagation propagation = new Propagation(new UnreadLog());
+        propagation.follow(outflow);
+        outflow.reached(0, 0);
+        assertThat(propagation.followersHave(FeatureLevel.RELEASE_9, 0)).isFalse();
+        assertThat(propagation.followersHave(FeatureLevel.BASE, 0)).isTrue();
+        assertThat(propagation.followersHave(FeatureLevel.RELEASE_9, 1)).isTrue();
+    }
+
+    @Test
     void recordsOfAllSizesArriveWhole() throws StreamException {
         IntStream.range(0, 2000).forEach(i -> put("{tag}" + i, "value " + i));
         IntStream.range(0, 2000).forEach(i -> put("key:" + i, "x".repeat(i % 100)));
