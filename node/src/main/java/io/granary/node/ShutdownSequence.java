@@ -190,7 +190,7 @@ final class ShutdownSequence {
                 return false;
             }
         }
-        appendOnlyFile.end();
+        boolean aofHasAllData = appendOnlyFile.end();
         if (snapshots.running()) {
             log.warning("A snapshot is under way. It is given up!");
         }
@@ -202,7 +202,7 @@ final class ShutdownSequence {
         if (saves.saveAtTheEnd()) {
             return true;
         }
-        if (wish.saving() == Shutdown.Saving.BY_SAVE_POINTS && saves.hasYielded()) {
+        if (wish.saving() == Shutdown.Saving.BY_SAVE_POINTS && saves.hasYielded() && aofHasAllData) {
             log.warning("The disk has no space for the final RDB snapshot. The append-only file has all data. Exit anyway.");
             return true;
         }

@@ -9,6 +9,7 @@ import io.granary.node.snapshot.DiskBudget;
 import io.granary.node.system.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,10 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
     private final ReplyGate gate;
     private final Supplier<String> ids;
     private final Events events;
-    /** The length of all files except the one that is being written, in bytes. */
+    /** The length of the files before the {@link #increments}, in bytes. */
     private volatile long earlierBytes;
+    /** The last one or two incremental files. After a rewrite has begun, the writer still completes the former one. */
+    private volatile List<IncrementFile> increments = List.of();
 
     /** Gets the events of the append-only file. From any thread. */
     interface Events {
@@ -67,8 +70,19 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
 
     /** The length of all files, in bytes. */
     long bytes() {
-        IncrementFile now = writer.file();
-        return earlierBytes + (now == null ? 0 : now.bytes());
+        long bytes = earlierBytes;
+        for (IncrementFile file : increments) {
+            bytes += file.bytes();
+        }
+        return bytes;
+    }
+
+    private void count(IncrementFile next) {
+        List<IncrementFile> former = increments;
+        increments = former.isEmpty() ? List.of(next) : List.of(former.getLast(), next);
+        if (former.size() > 1) {
+            earlierBytes += former.getFirst().bytes();
+        }
     }
 
     /**
@@ -87,6 +101,9 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
         String id = historyId == null ? history.ids().id() : historyId;
         int database = historyId == null ? history.lastDatabaseInFile() : -1;
         LogCopy copy = new LogCopy(history, file, Objects.requireNonNull(history.reader(history.offset())), id, database, continues);
+        if (continues) {
+            count(file);
+        }
         writer.continueIn(copy);
         return copy;
     }
@@ -101,6 +118,7 @@ final class ActiveAof implements LogWriter.Listener, DiskBudget.AppendedFiles, A
         if (!state.baseCompleted(copy, writer)) {
             return false;
         }
+        increments = List.of(copy.file());
         earlierBytes = bytes;
         writer.covered(copy);
         events.synced();

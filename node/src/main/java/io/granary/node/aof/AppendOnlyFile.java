@@ -475,11 +475,15 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         return flushed;
     }
 
-    /** Writes all changes to disk and marks the files as complete. Call this when the node acknowledges no more writes. */
-    public void end() {
+    /**
+     * Writes all changes to disk and marks the files as complete. Call this when the node acknowledges no more writes.
+     *
+     * @return whether the files on disk contain all data
+     */
+    public boolean end() {
         ActiveAof now = active;
         if (now == null || !state.complete() || !flush(now) || state.phase() != Phase.ON) {
-            return;
+            return false;
         }
         Part last = now.folder().manifest().current();
         try {
@@ -490,6 +494,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         } catch (IOException reason) {
             log.warning("The append-only file could not be marked as complete: " + DiskReason.of(reason));
         }
+        return true;
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,6 +118,32 @@ class SmallVolumeTest {
         assertThat(node.concludes("save")).isFalse();
         node.terminate();
         requireAllWritesAfterRestart(node);
+    }
+
+    @Simulated
+    void aShutdownNeedsItsSaveIfTheAppendOnlyFileIsNotOnDisk() throws IOException {
+        node = server(2.8, "--save", "3600 1");
+        assertThat(write(KEYS)).isEqualTo("OK");
+        node.disk().syncMs(30_000);
+        assertThat(write(1)).isEqualTo("OK");
+        assertThat(node.concludes("")).isFalse();
+        assertThat(node.folder().resolve("log")).content().contains("Fail to fsync", "reserved for the append-only file");
+    }
+
+    @Simulated
+    void theReportedSizeIncludesAllFilesAfterFailedRewrites() throws IOException {
+        node = server(1.7, "--save", "", "--auto-aof-rewrite-percentage", "0");
+        assertThat(write(KEYS)).isEqualTo("OK");
+        for (int rewrites = 2; rewrites <= 3; rewrites++) {
+            ask(node, "BGREWRITEAOF");
+            awaitInfo(node, "aof_rewrites:" + rewrites, "aof_rewrite_in_progress:0", "aof_last_bgrewrite_status:err");
+            assertThat(write(1)).isEqualTo("OK");
+        }
+        try (Stream<Path> files = Files.list(node.folder().resolve("appendonlydir"))) {
+            long bytes = files.filter(file -> file.toString().matches(".*\\.(base\\.rdb|incr\\.aof)"))
+                    .mapToLong(file -> file.toFile().length()).sum();
+            awaitInfo(node, "aof_current_size:" + bytes + "\r\n");
+        }
     }
 
     @Simulated
