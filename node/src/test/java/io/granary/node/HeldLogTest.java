@@ -23,6 +23,25 @@ class HeldLogTest {
     private Path folder;
 
     @Simulated
+    void migrateWaitsForTheReleaseAndDebugReloadIsRefused() {
+        try (TestNode source = TestNode.start("--dir", folder.toString(), "--enable-debug-command", "yes");
+                TestNode target = TestNode.start();
+                Connection operator = Connection.raw(source);
+                Connection reader = Connection.raw(target)) {
+            operator.cli("LPUSH", "jobs", "mail");
+            Runnable release = source.node().services().log().hold(true);
+            assertThat(operator.cli("DEBUG", "RELOAD")).contains("TRYAGAIN");
+            operator.request("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "jobs", "0", "10000");
+            assertThat(operator.isSilent(HELD_MS)).isTrue();
+            assertThat(reader.cli("EXISTS", "jobs")).isEqualTo("(integer) 0");
+
+            release.run();
+            assertThat(operator.reply()).isEqualTo("OK");
+            assertThat(operator.cli("DEBUG", "RELOAD")).isEqualTo("OK");
+        }
+    }
+
+    @Simulated
     void replicasFullSyncsAndTheAppendOnlyFileWaitForTheRelease() {
         try (TestNode primary = TestNode.start("--dir", folder.toString(), "--appendonly", "yes", "--repl-diskless-sync-delay", "0");
                 TestNode online = TestNode.start();

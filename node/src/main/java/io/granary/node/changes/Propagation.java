@@ -109,6 +109,11 @@ public final class Propagation implements UnitLog {
     }
 
     @Override
+    public boolean isHeld() {
+        return history.isHeld();
+    }
+
+    @Override
     public void awaitHolds() throws InterruptedException {
         history.awaitHolds();
     }

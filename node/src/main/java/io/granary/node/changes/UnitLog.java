@@ -74,6 +74,11 @@ public interface UnitLog {
         // A log without readers has no holds.
     }
 
+    /** Whether {@link #awaitHolds} would wait. */
+    default boolean isHeld() {
+        return false;
+    }
+
     /** Tells the readers of the log that it has grown. Called once for many units, while no lock is held. */
     void wake();
 }

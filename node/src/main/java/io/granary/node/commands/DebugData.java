@@ -79,6 +79,10 @@ final class DebugData {
         Keyspace keyspace = call.keyspace();
         keyspace.lockAll();
         try {
+            if (save && call.hasUnsentPops()) {
+                // this event loop may have to send these replies, so it cannot wait for them
+                throw new CommandException("TRYAGAIN Replies to at-least-once pops have to be sent before the data are saved");
+            }
             if (save && !persistence.saves().saveHere()) {
                 throw new CommandException("ERR");
             }

@@ -126,6 +126,11 @@ public class NodeCall extends SlotCall {
                 && condition.keyMoves().isFenced(store().slot(), client.id());
     }
 
+    /** Whether the data may lack a job whose reply has to be sent before they are saved. */
+    public boolean hasUnsentPops() {
+        return log.isHeld();
+    }
+
     /** For whom the call runs. */
     public Caller caller() {
         return caller;

@@ -109,6 +109,7 @@ final class KeyMigration {
         boolean whole = false;
         try {
             services.barrier().await(slot);
+            awaitPops();
             for (int from = 0; from < transfer.keys().size();) {
                 from = sendPiece(from);
             }
@@ -126,6 +127,16 @@ final class KeyMigration {
             } else {
                 target.close();
             }
+        }
+    }
+
+    /** The target must not get a queue without a job whose reply a crash of this node would lose. */
+    private void awaitPops() throws TransferException {
+        try {
+            services.log().awaitHolds();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw TransferException.deposed();
         }
     }
 

@@ -41,6 +41,10 @@ public final class LogHolds {
         return Math.min(end, limit);
     }
 
+    boolean any() {
+        return limit != Long.MAX_VALUE;
+    }
+
     /** Sets the listener that wakes the readers. It must neither wait nor do I/O. */
     public void onAdvance(Runnable listener) {
         onAdvance = listener;

@@ -418,6 +418,11 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     }
 
     @Override
+    public boolean isHeld() {
+        return forFiles.any();
+    }
+
+    @Override
     public void awaitHolds() throws InterruptedException {
         forFiles.await();
     }
