@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.changes.UnitLog;
 import io.granary.node.cluster.FailoverBeforeShutdown;
 import io.granary.node.cluster.Succession;
 import io.granary.node.condition.BusyScripts;
@@ -46,6 +47,7 @@ final class ShutdownSequence {
     private final Succession succession;
     private final FailoverBeforeShutdown failover;
     private final LastReplies lastReplies;
+    private final UnitLog changes;
     /** The end of the wait for replicas, in the clock's nanoseconds. Valid only while {@link #waits} is set. */
     private long deadlineNanos;
     private volatile boolean waits;
@@ -53,6 +55,7 @@ final class ShutdownSequence {
     /** @param hasStandaloneClients whether clients use a standalone server that this node serves */
     ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients, LastReplies lastReplies) {
         this.lastReplies = lastReplies;
+        changes = node.storage().propagation();
         Foundation base = node.base();
         condition = base.condition();
         barrier = node.storage().pauseBarrier();
@@ -110,6 +113,17 @@ final class ShutdownSequence {
         int clients = lastReplies.deliver(TimeUnit.SECONDS.toNanos(Math.min(REPLIES_SECONDS, patienceSeconds.value())));
         if (clients > 0) {
             log.warning("Shutting down although " + clients + " clients have pending replies");
+        }
+    }
+
+    /** The final snapshot must not lack a job whose reply is unsent. Returns false after an interrupt. */
+    private boolean awaitPops() {
+        try {
+            changes.awaitHolds();
+            return true;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 
@@ -199,7 +213,7 @@ final class ShutdownSequence {
             return true;
         }
         log.notice("Saving the final RDB snapshot before exiting.");
-        if (saves.saveAtTheEnd()) {
+        if (awaitPops() && saves.saveAtTheEnd()) {
             return true;
         }
         if (wish.saving() == Shutdown.Saving.BY_SAVE_POINTS && saves.hasYielded() && aofHasAllData) {
