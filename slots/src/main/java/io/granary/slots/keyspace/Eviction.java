@@ -119,7 +119,7 @@ public final class Eviction {
             }
             // Among blessed keys the search must come to its end. Otherwise they could grow without a limit.
             if (blessed <= blessedBefore && outOfTime.getAsBoolean()) {
-                return hasKeys() || needsNoKey(excess);
+                return settings.policy != EvictionPolicy.NOEVICTION || needsNoKey(excess);
             }
         }
         return true;

@@ -153,6 +153,19 @@ class EvictionTest {
         }
     }
 
+    @Test
+    void withoutEvictionAFlushMakesNoRoomByUsingUpTheTime() {
+        try (Fixture fixture = new Fixture(false, 2)) {
+            for (int i = 0; i < 20_000; i++) {
+                fixture.put(1, "k" + i, "x", -1);
+            }
+            fixture.keyspace.store(1, 0).clear();
+            assertThat(fixture.keyspace.isFreeing()).isTrue();
+            Eviction eviction = fixture.eviction(MemoryGroups.ANY, EvictionPolicy.NOEVICTION, 5);
+            assertThat(eviction.makeRoom(() -> 1, NOW_MS, new Random(1), () -> !fixture.keyspace.isFreeing(), (_, _) -> {})).isFalse();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBusySlotNeitherStopsTheEvictionNorRefusesAWrite(boolean clustered) throws Exception {
