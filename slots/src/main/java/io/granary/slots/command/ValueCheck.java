@@ -3,6 +3,7 @@ package io.granary.slots.command;
 import io.granary.slots.keyspace.DamagedKeys;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.AllocationGate;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -12,6 +13,7 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.CutNote;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -23,6 +25,10 @@ import java.util.stream.Stream;
  * begins: it cannot take back the first bytes. Only a failed check lets a snapshot leave a key out, and never the exception of a command.
  */
 public final class ValueCheck {
+
+    /** The classes in the allocator's package that allocate nothing. The gate is on the stack of each thread of a node. */
+    private static final Set<String> NOT_ALLOCATING =
+            Set.of(Layouts.class.getName(), Reference.class.getName(), AllocationGate.class.getName());
 
     private ValueCheck() {}
 
@@ -40,8 +46,7 @@ public final class ValueCheck {
     /** Whether a fault has come from the code that allocates and frees memory. Such a fault concerns all values. */
     public static boolean isOfAllocator(RuntimeException fault) {
         return fault instanceof MemoryExhaustedException || Stream.of(fault.getStackTrace()).map(StackTraceElement::getClassName)
-                .anyMatch(name -> name.startsWith(Heap.class.getPackageName())
-                        && !name.equals(Layouts.class.getName()) && !name.equals(Reference.class.getName()));
+                .anyMatch(name -> name.startsWith(Heap.class.getPackageName()) && !NOT_ALLOCATING.contains(name));
     }
 
     /** Checks the value in a record, and marks its key if it is damaged. Returns true in this case. The slot is locked. */
