@@ -71,6 +71,7 @@ class ActiveDefragTest {
         try (TestNode node = TestNode.start("--activedefrag", "no", "--notify-keyspace-events", "KEA");
                 Connection client = node.connect(); Connection watcher = node.connect(); Connection blocked = node.connect()) {
             thinOut(client);
+            assertThat(client.ask("MEMORY", "DOCTOR").text()).contains("High fragmentation", "MEMORY PURGE", "8 MB  gaps between the data");
             String[] remaining = request("MGET", IntStream.range(0, KEYS / 10).map(i -> 10 * i));
             watcher.resp3(true);
             watcher.ask("CLIENT", "TRACKING", "ON");
@@ -83,7 +84,6 @@ class ActiveDefragTest {
             await().until(() -> InfoText.of(client, "clients").number("blocked_clients") == 1);
             String digest = client.ask("DEBUG", "DIGEST").text();
             long changes = InfoText.of(client, "persistence").number("rdb_changes_since_last_save");
-            assertThat(client.ask("MEMORY", "DOCTOR").text()).contains("High fragmentation", "MEMORY PURGE", "8 MB  gaps between the data");
 
             client.ask("MEMORY", "PURGE");
             awaitCompaction(client);
