@@ -324,6 +324,7 @@ public final class Node implements Server {
         problems.schedule(tasks);
         listening.run();
         files.load(copies.replication().isReplica() || base.clustered() && cluster.view().myself().is(NodeFlag.REPLICA));
+        storage.memoryGuard().afterLoad();
         clusterReplication.loaded();
         copies.replicas().quorum().look();
         if (base.clustered()) {

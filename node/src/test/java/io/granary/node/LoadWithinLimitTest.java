@@ -76,6 +76,36 @@ class LoadWithinLimitTest {
     }
 
     @Simulated
+    void aFullCacheEvictsNoKeyAfterARestart(@TempDir Path folder) throws IOException {
+        // one large slot raises the average, for which the load sizes the tables of the small slots
+        int large = 215_000;
+        int small = 1000;
+        try (SimulatedServer server = new SimulatedServer(folder, List.of("--memory-limit", Long.toString(LIMIT_BYTES),
+                "--maxmemory-policy", "allkeys-lru", "--cluster-enabled", "yes", "--enable-debug-command", "yes"))) {
+            server.start();
+            long maxmemory;
+            try (Connection client = server.connect()) {
+                client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+                await().until(() -> client.cli("GET", "any").equals("(nil)"));
+                assertThat(client.cli("DEBUG", "POPULATE", Integer.toString(large), "{large}")).isEqualTo("OK");
+                assertThat(client.cli("DEBUG", "POPULATE", Integer.toString(small), "small")).isEqualTo("OK");
+                await().until(() -> info(client, "mem_overhead_db_hashtable_rehashing") == 0);
+                assertThat(client.cli("SAVE")).isEqualTo("OK");
+                maxmemory = info(client, "mem_budget_data") + 2048;
+            }
+            server.terminate();
+            server.startWith("--maxmemory", Long.toString(maxmemory));
+            try (Connection client = server.connect()) {
+                await().until(() -> info(client, "mem_budget_data") < maxmemory);
+                assertThat(client.cli("DBSIZE")).isEqualTo("(integer) " + (large + small));
+                for (int i = 0; i < small; i++) {
+                    assertThat(client.ask("GET", "small:" + i).text()).isEqualTo("value:" + i);
+                }
+            }
+        }
+    }
+
+    @Simulated
     void anIndexThatDoesNotFitStopsNeitherThePrimaryNorItsReplica(@TempDir Path folder) throws IOException {
         try (SimulatedServer primary = start(folder, "no"); SimulatedServer replica = start(folder, "no");
                 Connection ofReplica = replica.connect()) {

@@ -146,6 +146,16 @@ public final class MemoryGuard implements AutoCloseable {
         followBudget();
     }
 
+    /**
+     * Called after the files are loaded. A load sizes each hash table for the average slot, so the tables can be larger than before the
+     * restart. A full cache shrinks them instead of evicting keys.
+     */
+    public void afterLoad() {
+        if (exceedsMaxmemory() && !evictsNothing()) {
+            keyspace.trimTables(this::exceedsMaxmemory);
+        }
+    }
+
     /** Changes with each limit and policy. */
     public int version() {
         return version.get();

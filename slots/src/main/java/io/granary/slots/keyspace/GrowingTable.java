@@ -248,6 +248,21 @@ abstract sealed class GrowingTable permits SlotTable {
         }
     }
 
+    /** Takes a step towards the smallest table that holds the entries. Returns whether more steps are needed. */
+    final boolean trim() {
+        step();
+        if (move == null) {
+            int least = wholeBuckets(Math.max(1, size() * 8 / 7 / entriesOfBucket()));
+            while (limit(least) < size()) {
+                least = wholeBuckets(least + 1L);
+            }
+            if (least < buckets) {
+                shrinkTo(least);
+            }
+        }
+        return move != null;
+    }
+
     private void shrinkTo(int smaller) {
         try {
             rebuild(smaller);

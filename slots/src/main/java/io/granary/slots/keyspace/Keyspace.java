@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
@@ -292,6 +293,23 @@ public final class Keyspace implements AutoCloseable {
             sum += trees.heap().usedBytes();
         }
         return sum;
+    }
+
+    /** Shrinks one hash table after the other to its smallest size, while this is needed. The caller holds no lock. */
+    public void trimTables(BooleanSupplier needed) {
+        for (int database = 0; database < databases(); database++) {
+            for (int slot = 0; slot < slots(); slot++) {
+                boolean more = storeIfPresent(database, slot) != null && needed.getAsBoolean();
+                while (more) {
+                    lock(slot).lock();
+                    try {
+                        more = store(database, slot).table().trim();
+                    } finally {
+                        lock(slot).unlock();
+                    }
+                }
+            }
+        }
     }
 
     /** Bytes that only the running snapshot still needs, because writers have copied or removed them. */
