@@ -42,6 +42,9 @@ public final class PubSub {
     /** What one subscription counts towards the limit beside its name, in bytes. */
     private static final int SUBSCRIPTION_BYTES = 256;
 
+    /** A text up to this length is copied without checking for subscribers first, because the check needs the lock. */
+    private static final int SHORT_TEXT_BYTES = 256;
+
     private final SpinLock lock = new SpinLock();
     private final TableMemory memory;
     private final Topics channels;
@@ -196,10 +199,11 @@ public final class PubSub {
     /** Publishes a message in the whole cluster. Returns the number of deliveries on this node. */
     int publish(TopicKind kind, Request request, int channel, int text, Caller publisher) {
         ChannelName name = new ChannelName(request.toBytes(channel));
-        Topic exact = subscribed(kind, name);
         List<Topic> matching = matching(kind, name);
         ClientSession relayed = relay != null && relay.hasReceivers() && !publisher.trusted() ? (ClientSession) publisher : null;
-        if (exact == null && matching.isEmpty() && relayed == null) {
+        boolean needed = relayed != null || !matching.isEmpty();
+        Topic exact = needed || request.length(text) <= SHORT_TEXT_BYTES ? candidate(kind, name) : subscribed(kind, name);
+        if (exact == null && !needed) {
             return 0;
         }
         return post(exact, matching, relayed, Message.of(kind, name, request, text, publisher.allocator()));
@@ -207,7 +211,7 @@ public final class PubSub {
 
     /** Publishes a message on this node. Returns the number of deliveries. */
     int publish(Message message) {
-        Topic exact = subscribed(message.kind(), message.channel());
+        Topic exact = candidate(message.kind(), message.channel());
         return post(exact, matching(message.kind(), message.channel()), null, message);
     }
 
@@ -237,11 +241,13 @@ public final class PubSub {
 
     /** The topic of a channel, or null if it has no subscribers. */
     private @Nullable Topic subscribed(TopicKind kind, ChannelName channel) {
-        if (count(kind) == 0) {
-            return null;
-        }
-        Topic topic = topic(kind, channel.bytes());
-        return subscribers(topic) == 0 ? null : topic;
+        Topic topic = candidate(kind, channel);
+        return topic == null || subscribers(topic) == 0 ? null : topic;
+    }
+
+    /** As {@link #subscribed}, but without the lock, so the topic may have no subscribers. {@link #post} looks it up anyway. */
+    private @Nullable Topic candidate(TopicKind kind, ChannelName channel) {
+        return count(kind) == 0 ? null : topic(kind, channel.bytes());
     }
 
     /** The patterns that match a channel; none match a shard channel. */
