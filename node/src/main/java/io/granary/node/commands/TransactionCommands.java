@@ -152,6 +152,10 @@ public final class TransactionCommands {
         transaction.running(true);
         try {
             call.nested().run(transaction.queue());
+        } catch (CommandException refusal) {
+            // The reads before the refusal may have removed expired keys, which must reach the log under their locks.
+            call.endUnitNow();
+            throw refusal;
         } finally {
             transaction.running(false);
         }

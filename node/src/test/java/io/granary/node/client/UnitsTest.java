@@ -148,6 +148,18 @@ class UnitsTest {
         assertThat(log.slot).isEqualTo(Slot.of("a".getBytes(StandardCharsets.US_ASCII)));
     }
 
+    /** Otherwise the DEL could follow another client's SET in the log, and replicas would lose the new value. */
+    @Test
+    void aRefusedTransactionAppendsItsExpiredKeysUnderTheLock() throws Exception {
+        inCluster();
+        client.send("SET a old PXAT 1\r\n");
+        log.taken();
+        loop.configuration.set(List.of("memory-limit", "16mb"), true);
+        assertThat(client.send("MULTI\r\nGET a\r\nSETRANGE a 100000000 x\r\nEXEC\r\n")).contains("-EXECABORT");
+        assertThat(log.taken()).containsExactly("DEL a");
+        assertThat(log.locksHeld).isOne();
+    }
+
     /** Otherwise the memory of an event loop that has ended is lost. */
     @Test
     void theRemovalsFromALimitedListKeepNoMemoryForReplies() {
