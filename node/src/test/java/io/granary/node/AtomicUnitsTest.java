@@ -124,6 +124,16 @@ class AtomicUnitsTest {
         });
     }
 
+    /** JSON.MGET replies nil for each key that causes an error. */
+    @Simulated
+    void aRefusedReplyEndsACommandThatIgnoresErrors(@TempDir Path directory) {
+        onNode(directory, client -> {
+            client.ask("JSON.SET", "job", "$", '"' + JOB + '"');
+            leaveFree(client, 6);
+            assertThat(ask(client, "JSON.MGET " + "job ".repeat(JOBS) + "$").text()).startsWith("ERR the reply needs more memory");
+        });
+    }
+
     @Simulated
     void aUnitThatOutgrowsTheReserveStopsAndIsReported(@TempDir Path directory) {
         onNode(directory, client -> {

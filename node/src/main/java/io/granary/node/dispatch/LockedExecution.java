@@ -171,7 +171,7 @@ final class LockedExecution {
             try {
                 body.run(call);
             } catch (CommandException | HeldLongException | MemoryExhaustedException | ArgumentTooLongException
-                    | StepEndedException refusal) {
+                    | ReplyTooLongException | StepEndedException refusal) {
                 call.followUps().run(call.caller(), command, request, false, addedIn);
                 throw refusal;
             } catch (RuntimeException fault) {
@@ -191,9 +191,9 @@ final class LockedExecution {
         } catch (CommandException e) {
             replies.rewind(mark);
             refusals.error(e.text());
-        } catch (HeldLongException busy) {
+        } catch (HeldLongException | ReplyTooLongException end) {
             replies.rewind(mark);
-            refusals.error(String.valueOf(busy.getMessage()));
+            refusals.error(String.valueOf(end.getMessage()));
         } catch (MemoryExhaustedException _) {
             replies.rewind(mark);
             refusals.error((memory.wasRefused() ? Errors.BEYOND_LIMIT : Errors.OUT_OF_MEMORY).text());

@@ -7,7 +7,6 @@ import io.granary.node.system.Machine;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.JavaHeap;
@@ -332,18 +331,18 @@ public final class UnitMemory extends AllocationGate {
         // A script also needs room for the Lua values. A reply for the client stays out of the reserve, where the client would be closed.
         long neededBytes = REPLY_STEP_BYTES + (ofScript != null ? bytes + bytes / 2 : wrote ? usableReserveBytes() : 0);
         if (bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES) && applies() && lacks(neededBytes)) {
-            throw new CommandException(NO_REPLY + " (memory-limit)");
+            throw new ReplyTooLongException(NO_REPLY + " (memory-limit)");
         }
         if (bytes % MACHINE_STEP_BYTES < ReplyBuffer.WATCHED_BYTES && bytes > Machine.availableBytes()) {
             noteRefusal();
-            throw new CommandException(NO_REPLY);
+            throw new ReplyTooLongException(NO_REPLY);
         }
         // the client does not get the replies that its script reads
         if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes)) {
             if (!changedData) {
                 noteRefusal();
             }
-            throw new CommandException("ERR the client is closed");
+            throw new ReplyTooLongException("ERR the client is closed");
         }
     }
 

@@ -9,6 +9,7 @@ import io.granary.lua.LuaTermination;
 import io.granary.lua.Results;
 import io.granary.lua.interpreter.LuaEngine;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.ReplyTooLongException;
 import io.granary.node.log.NodeLog;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
@@ -81,8 +82,8 @@ final class ScriptInvoker {
             CommandException failure = failure(message(error, engine), name, error.source(), error.line());
             call.memory().failedForMemory(failure.text());
             throw failure;
-        } catch (CommandException ofReply) {
-            call.memory().failedForMemory(ofReply.text());
+        } catch (CommandException | ReplyTooLongException ofReply) {
+            call.memory().failedForMemory(String.valueOf(ofReply.getMessage()));
             throw ofReply;
         } catch (LuaTermination end) {
             throw failure("ERR " + end.getMessage(), name, end.source(), end.line());
