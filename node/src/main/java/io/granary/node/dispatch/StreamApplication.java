@@ -264,6 +264,8 @@ public final class StreamApplication implements AppliedStream {
         }
         boolean asks = follower.asks(request);
         boolean news = command == null ? isNews(request) || frees(request) || isLeftOut(request) : misplaced.leavesOut(unit);
+        // the messages in a file were delivered long ago, also those of a transaction
+        news |= asks && isNews(request);
         if (!asks && !news) {
             requireApplicable(unit);
             misplaced.confine(unit);

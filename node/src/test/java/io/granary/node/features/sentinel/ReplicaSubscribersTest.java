@@ -85,6 +85,25 @@ class ReplicaSubscribersTest {
     }
 
     @Simulated
+    void loadingTheAppendOnlyFileRepeatsNoMessage() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, "--appendonly", "yes", "--enable-debug-command", "yes")) {
+            Sentinels.openForReads(cluster);
+            int port = StandalonePorts.open(cluster.node(0));
+            cli(port, "PUBLISH", "news", "alone");
+            cli(port, "EVAL", "redis.call('INCR', 'runs') redis.call('PUBLISH', 'news', 'with a write')", "0");
+            cli(port, "EVAL", "redis.call('PUBLISH', 'news', 'with a message') redis.call('SPUBLISH', 'shard', 'sharded')", "0");
+            try (Connection subscriber = Connection.raw(port)) {
+                subscriber.cli("SUBSCRIBE", "news");
+                subscriber.cli("SSUBSCRIBE", "shard");
+                assertThat(cli(cluster.node(0).port(), "DEBUG", "LOADAOF")).isEqualTo("OK");
+                cli(port, "PUBLISH", "news", "after the load");
+                assertThat(subscriber.reply()).contains("after the load");
+            }
+            assertThat(cli(port, "GET", "runs")).isEqualTo("\"1\"");
+        }
+    }
+
+    @Simulated
     void aSlotMigrationCompletesUnderMessages() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1)) {
             Map<EmbeddedNode, Integer> reads = Sentinels.openForReads(cluster);
