@@ -8,6 +8,7 @@ import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,25 @@ class HeldLogTest {
             release.run();
             assertThat(operator.reply()).isEqualTo("OK");
             assertThat(operator.cli("DEBUG", "RELOAD")).isEqualTo("OK");
+        }
+    }
+
+    /** The push serves the worker, whose reply is unsent until the only event loop has run the operator's pipeline. */
+    @Simulated
+    void noCommandBlocksTheEventLoopThatHasToSendTheReply() {
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--appendonly", "yes", "--enable-debug-command", "yes",
+                "--pop-delivery", "at-least-once", "--io-threads", "1");
+                Connection worker = Connection.raw(node);
+                Connection operator = Connection.raw(node)) {
+            for (String command : List.of("SAVE", "WAITAOF 1 0 0", "DEBUG RELOAD", "DEBUG LOADAOF")) {
+                worker.request("BRPOP", "jobs", "0");
+                await().until(() -> operator.cli("INFO", "clients").contains("blocked_clients:1"));
+                operator.send("LPUSH jobs mail\r\n" + command + "\r\n");
+                assertThat(worker.isSilent(HELD_MS)).as(command).isFalse();
+                assertThat(worker.reply()).contains("mail");
+                assertThat(operator.reply()).isEqualTo("(integer) 1");
+                assertThat(operator.reply()).doesNotContain("ERR");
+            }
         }
     }
 

@@ -79,9 +79,8 @@ final class DebugData {
         Keyspace keyspace = call.keyspace();
         keyspace.lockAll();
         try {
-            if (save && call.hasUnsentPops()) {
-                // this event loop may have to send these replies, so it cannot wait for them
-                throw new CommandException("TRYAGAIN Replies to at-least-once pops have to be sent before the data are saved");
+            if (save) {
+                requireSentPops(call);
             }
             if (save && !persistence.saves().saveHere()) {
                 throw new CommandException("ERR");
@@ -97,12 +96,23 @@ final class DebugData {
         call.reply().ok();
     }
 
+    /** This event loop may have to send these replies, so it cannot wait for them. The locks of all slots are held. */
+    private static void requireSentPops(NodeCall call) {
+        if (call.hasUnsentPops()) {
+            throw new CommandException("TRYAGAIN Replies to at-least-once pops have to be sent before the data are saved");
+        }
+    }
+
     void loadAof(NodeCall call) {
+        call.keyspace().lockAll();
         try {
+            requireSentPops(call);
             aof.run();
         } catch (StartFailure failure) {
             failure.lines().forEach(log::warning);
             throw Errors.err("Error trying to load the AOF files, check server logs.");
+        } finally {
+            call.keyspace().unlockAll();
         }
         log.notice("Append Only File loaded by DEBUG LOADAOF");
         call.reply().ok();
