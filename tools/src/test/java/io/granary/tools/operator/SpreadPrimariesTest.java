@@ -103,7 +103,8 @@ class SpreadPrimariesTest extends WithOperator {
         loseAndReturn("a");
         site.servers().forEach(server -> server.rehearsing(machineOf(server).equals("a")));
         assertStays("bbc");
-        site.servers().forEach(server -> server.rehearsing(false));
+        // If both nodes of the machine became fit during one survey, it could see only the other one, and spread differently.
+        site.servers().getFirst().rehearsing(false);
         awaitPrimaries("abc");
     }
 
