@@ -30,7 +30,7 @@ class SilentNodesTest {
 
     @Simulated(seeds = 3)
     void withAWriteQuorumTheNextFailoverIsPossibleAfterAwaitOk() {
-        ClusterPlan plan = ClusterPlan.of(1, 2, "--cluster-write-quorum", "majority", "--logfile", "log").withVoters();
+        ClusterPlan plan = ClusterPlan.of(1, 2, "--cluster-write-quorum", "majority").withVoters();
         try (TestCluster cluster = TestCluster.start(plan)) {
             cluster.awaitOk();
             EmbeddedNode successor = cluster.replicasOf(cluster.primaryOf("job")).getFirst();
