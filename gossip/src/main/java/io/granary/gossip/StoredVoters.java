@@ -22,6 +22,6 @@ public record StoredVoters(VoterList list, Ballot promised, @Nullable Proposal a
 
     /** Whether voters are named, or other nodes may already have begun to count them. */
     public boolean mayBeNamed() {
-        return list.isNamed() || accepted != null && !accepted.voters().isEmpty();
+        return list.isNamed() || (accepted != null && !accepted.voters().isEmpty());
     }
 }

@@ -42,7 +42,7 @@ public record VoterList(long version, List<NodeId> voters, @Nullable List<NodeId
     }
 
     public boolean names(NodeId id) {
-        return voters.contains(id) || next != null && next.contains(id);
+        return voters.contains(id) || (next != null && next.contains(id));
     }
 
     public VoterList changingTo(List<NodeId> chosen) {

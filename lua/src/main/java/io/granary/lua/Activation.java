@@ -59,7 +59,7 @@ public abstract class Activation {
 
     /** Whether there are too many nested calls, or too little room on the stack. */
     protected final boolean isTooDeep() {
-        return (depth & JAVA_CALL - 1) > CALLS_MAX || !state.hasStack(stackUsed);
+        return (depth & (JAVA_CALL - 1)) > CALLS_MAX || !state.hasStack(stackUsed);
     }
 
     final boolean hasStack(int levels) {

@@ -27,7 +27,7 @@ public final class Arithmetic {
 
     /** The power. For some operands, C returns 1 while Java returns NaN. */
     public static double pow(double a, double b) {
-        return a == 1 || a == -1 && Double.isInfinite(b) ? 1 : Math.pow(a, b);
+        return a == 1 || (a == -1 && Double.isInfinite(b)) ? 1 : Math.pow(a, b);
     }
 
     /** The NaN that an operation returns on x86: an operand that is NaN, otherwise a negative NaN. */

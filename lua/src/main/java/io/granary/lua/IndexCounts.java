@@ -7,7 +7,7 @@ package io.granary.lua;
 final class IndexCounts {
 
     private static final int SLICES = 27;
-    private static final int INDEX_MAX = 1 << SLICES - 1;
+    private static final int INDEX_MAX = 1 << (SLICES - 1);
 
     private final int[] slices = new int[SLICES];
     private int total;

@@ -62,8 +62,8 @@ public final class LuaString implements Comparable<LuaString> {
 
     @Override
     public boolean equals(Object other) {
-        return other == this || other instanceof LuaString string && string.hashCode() == hashCode()
-                && Arrays.equals(string.bytes, bytes);
+        return other == this || (other instanceof LuaString string && string.hashCode() == hashCode()
+                && Arrays.equals(string.bytes, bytes));
     }
 
     /** The hash function of Redis's Lua. It uses all bytes and no seed. */

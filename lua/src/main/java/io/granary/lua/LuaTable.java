@@ -96,8 +96,8 @@ public final class LuaTable extends TableEntries {
         if (a instanceof Double x) {
             return b instanceof Double y && x.doubleValue() == y.doubleValue();
         }
-        return a == b || a instanceof LuaString string && string.equals(b)
-                || a instanceof LightUserdata userdata && userdata.equals(b);
+        return a == b || (a instanceof LuaString string && string.equals(b))
+                || (a instanceof LightUserdata userdata && userdata.equals(b));
     }
 
     // ---- writing
@@ -160,7 +160,7 @@ public final class LuaTable extends TableEntries {
             }
         }
         Object[] entries = nodes;
-        for (int at = (next - values.length << 1) + 1; at < entries.length; at += 2) {
+        for (int at = ((next - values.length) << 1) + 1; at < entries.length; at += 2) {
             if (entries[at] != null) {
                 return (at >> 1) + values.length;
             }
@@ -172,18 +172,18 @@ public final class LuaTable extends TableEntries {
     public int findAgain(Object key, int position) {
         int size = array.length;
         boolean isThere = position < size ? key instanceof Double index && index == position + 1
-                : position - size < chain.length && nodes[position - size << 1] == key;
+                : position - size < chain.length && nodes[(position - size) << 1] == key;
         return isThere ? position : find(key);
     }
 
     public Object keyAt(int position) {
         int size = array.length;
-        return position < size ? (Object) (double) (position + 1) : nodes[position - size << 1];
+        return position < size ? (Object) (double) (position + 1) : nodes[(position - size) << 1];
     }
 
     public Object valueAt(int position) {
         int size = array.length;
-        return position < size ? array[position] : nodes[(position - size << 1) + 1];
+        return position < size ? array[position] : nodes[((position - size) << 1) + 1];
     }
 
     // ---- metatables

@@ -47,7 +47,7 @@ public final class NumberParser {
     }
 
     private void skipBlanks() {
-        while (peek() == ' ' || peek() >= '\t' && peek() <= '\r') {
+        while (peek() == ' ' || (peek() >= '\t' && peek() <= '\r')) {
             at++;
         }
     }
@@ -116,7 +116,7 @@ public final class NumberParser {
         int digits = 0;
         int decimals = 0;
         boolean afterPoint = false;
-        for (; isDigit(peek()) || peek() == '.' && !afterPoint; at++) {
+        for (; isDigit(peek()) || (peek() == '.' && !afterPoint); at++) {
             if (peek() == '.') {
                 afterPoint = true;
             } else {
@@ -162,7 +162,7 @@ public final class NumberParser {
         at += 2;
         int digits = 0;
         boolean afterPoint = false;
-        for (; Character.digit(peek(), 16) >= 0 || peek() == '.' && !afterPoint; at++) {
+        for (; Character.digit(peek(), 16) >= 0 || (peek() == '.' && !afterPoint); at++) {
             if (peek() == '.') {
                 afterPoint = true;
             } else {

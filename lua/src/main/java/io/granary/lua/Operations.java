@@ -202,8 +202,8 @@ public final class Operations {
         if (LuaTable.rawEquals(left, right)) {
             return true;
         }
-        boolean mayDiffer = left instanceof LuaTable && right instanceof LuaTable
-                || left instanceof LuaUserdata && right instanceof LuaUserdata;
+        boolean mayDiffer = (left instanceof LuaTable && right instanceof LuaTable)
+                || (left instanceof LuaUserdata && right instanceof LuaUserdata);
         if (!mayDiffer) {
             return false;
         }

@@ -15,12 +15,12 @@ public final class RandomNumbers {
     private long state = START;
 
     public void seed(int seed) {
-        state = (long) seed << 16 & MASK | LOW_BITS_OF_SEED;
+        state = ((long) seed << 16 & MASK) | LOW_BITS_OF_SEED;
     }
 
     /** The next number, of 31 bits. */
     public int next() {
-        state = state * FACTOR + INCREMENT & MASK;
+        state = (state * FACTOR + INCREMENT) & MASK;
         return (int) (state >>> 17);
     }
 }

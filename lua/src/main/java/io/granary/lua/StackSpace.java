@@ -28,6 +28,6 @@ final class StackSpace {
         if (levels == 0) {
             return a;
         }
-        return descend(levels - 1, b, c, d, e, f, g, h, i, j, k, l, a) + (a ^ b + c ^ d + e ^ f + g ^ h + i ^ j + k ^ l);
+        return descend(levels - 1, b, c, d, e, f, g, h, i, j, k, l, a) + (a ^ (b + c) ^ (d + e) ^ (f + g) ^ (h + i) ^ (j + k) ^ l);
     }
 }

@@ -81,10 +81,10 @@ abstract class TableEntries extends LuaObject {
     public Object get(LuaString key) {
         Object[] entries = nodes;
         int[] links = chain;
-        int node = key.hashCode() & links.length - 1;
+        int node = key.hashCode() & (links.length - 1);
         while (true) {
             Object candidate = entries[node << 1];
-            if (candidate == key || candidate instanceof LuaString string && string.equals(key)) {
+            if (candidate == key || (candidate instanceof LuaString string && string.equals(key))) {
                 return entries[(node << 1) + 1];
             }
             int next = links[node];
@@ -142,7 +142,7 @@ abstract class TableEntries extends LuaObject {
         if (position < size) {
             array[position] = value;
         } else {
-            nodes[(position - size << 1) + 1] = value;
+            nodes[((position - size) << 1) + 1] = value;
         }
     }
 
@@ -158,16 +158,16 @@ abstract class TableEntries extends LuaObject {
     final int mainPosition(Object key) {
         int size = chain.length;
         if (key instanceof LuaString string) {
-            return string.hashCode() & size - 1;
+            return string.hashCode() & (size - 1);
         }
         if (key instanceof Double number) {
             return mainPosition(number.doubleValue());
         }
         if (key instanceof Boolean truth) {
-            return (truth ? 1 : 0) & size - 1;
+            return (truth ? 1 : 0) & (size - 1);
         }
         int address = key instanceof LightUserdata userdata ? (int) userdata.address() : System.identityHashCode(key);
-        return Integer.remainderUnsigned(address, size - 1 | 1);
+        return Integer.remainderUnsigned(address, (size - 1) | 1);
     }
 
     private int mainPosition(double key) {
@@ -175,7 +175,7 @@ abstract class TableEntries extends LuaObject {
             return 0;
         }
         long bits = Double.doubleToRawLongBits(key);
-        return Integer.remainderUnsigned((int) bits + (int) (bits >>> 32), chain.length - 1 | 1);
+        return Integer.remainderUnsigned((int) bits + (int) (bits >>> 32), (chain.length - 1) | 1);
     }
 
     final int findNumber(double key) {

@@ -190,7 +190,7 @@ class CompactionOfValuesTest {
                 if (snapshot == null && random.nextInt(100) == 0) {
                     atTheCut = new SnapshotSum(plain).finish();
                     snapshot = new SnapshotSum(moving);
-                } else if (snapshot != null && (random.nextInt(10) == 0 && !snapshot.step(8_000) || i == OPERATIONS - 1)) {
+                } else if (snapshot != null && ((random.nextInt(10) == 0 && !snapshot.step(8_000)) || i == OPERATIONS - 1)) {
                     assertThat(snapshot.finish()).as("snapshot, seed %d, operation %d", seed, i).isEqualTo(atTheCut);
                     snapshot = null;
                 }

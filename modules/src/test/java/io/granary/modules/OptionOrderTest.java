@@ -69,7 +69,7 @@ class OptionOrderTest {
 
     /** Also fields with a number in front of them are an option: {@code FIELDS 1 name}. */
     private static boolean isOption(Part part) {
-        return part.optional() || part.words().size() > 2 && List.of("FIELDS", "MEMBERS").contains(part.words().getFirst());
+        return part.optional() || (part.words().size() > 2 && List.of("FIELDS", "MEMBERS").contains(part.words().getFirst()));
     }
 
     private static boolean answers(InProcess server, List<Part> parts) {

@@ -93,7 +93,7 @@ record Copies(
         long offset = replication.offset();
         long cuts = saves.cuts();
         return () -> appendOnlyFile.hasNothingOlder(offset)
-                && (saves.hasNothingOlder(cuts) || appendOnlyFile.enabled() && !saves.hasPoints());
+                && (saves.hasNothingOlder(cuts) || (appendOnlyFile.enabled() && !saves.hasPoints()));
     }
 
     /** Slots have moved to this shard. An append-only file has their keys already. */

@@ -103,7 +103,7 @@ final class HttpBackend implements Backend {
             return new Outcome.Refused(String.valueOf(invalid.getMessage()));
         }
         int status = send(request, BodyHandlers.discarding()).statusCode();
-        if (status < REDIRECTS || change.row() == null && (status == NOT_FOUND || status == GONE)) {
+        if (status < REDIRECTS || (change.row() == null && (status == NOT_FOUND || status == GONE))) {
             return new Outcome.Written();
         }
         SourceException unexpected = unexpected(status);
@@ -138,7 +138,8 @@ final class HttpBackend implements Backend {
     private static String escaped(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length);
         for (byte b : bytes) {
-            if (b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '-' || b == '_' || b == '.' || b == '~') {
+            if ((b >= 'a' && b <= 'z') || (b >= 'A' && b <= 'Z') || (b >= '0' && b <= '9')
+                    || b == '-' || b == '_' || b == '.' || b == '~') {
                 text.append((char) b);
             } else {
                 text.append('%').append(Character.toUpperCase(Character.forDigit(b >> 4 & 0xF, 16)))

@@ -83,7 +83,7 @@ final class HttpConnections implements AutoCloseable {
 
     private static boolean isTooMany(Throwable failure) {
         return String.valueOf(failure.getMessage()).contains(TOO_MANY)
-                || failure.getCause() != null && failure.getCause() != failure && isTooMany(failure.getCause());
+                || (failure.getCause() != null && failure.getCause() != failure && isTooMany(failure.getCause()));
     }
 
     private synchronized void replace(HttpClient silent) {

@@ -214,7 +214,7 @@ final class SourceParser {
 
     private Times times() throws SourceSyntaxException {
         Times times = new Times(ms("ttl"), ms("missing-ttl"), ms("refresh"), ms("stale"), ms("timeout"));
-        require(times.ttl() > 0 || times.refresh() == 0 && times.stale() == 0, "refresh and stale need a ttl");
+        require(times.ttl() > 0 || (times.refresh() == 0 && times.stale() == 0), "refresh and stale need a ttl");
         require(times.refresh() < Math.max(1, times.ttl()), "refresh must be shorter than ttl");
         require(times.timeout() > 0, "timeout must be longer than 0");
         return times;

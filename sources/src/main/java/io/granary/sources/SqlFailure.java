@@ -61,7 +61,7 @@ enum SqlFailure {
         if (database.isMySql() && MYSQL_VALUE.contains(reason.getErrorCode())) {
             return VALUE;
         }
-        if (database.isMySql() && MYSQL_DATABASE.contains(reason.getErrorCode()) || state.equals(COLUMN_COUNT)
+        if ((database.isMySql() && MYSQL_DATABASE.contains(reason.getErrorCode())) || state.equals(COLUMN_COUNT)
                 || OF_DATABASE.contains(stateClass) || reason instanceof SQLTimeoutException || reason instanceof SQLTransientException) {
             return DATABASE;
         }
@@ -78,7 +78,7 @@ enum SqlFailure {
     /** Whether the connection does not work any more. */
     static boolean isOfConnection(SQLException failure) {
         SQLException reason = reason(failure);
-        return reason.getSQLState() != null && reason.getSQLState().startsWith(OF_CONNECTION) || cause(reason, IOException.class);
+        return (reason.getSQLState() != null && reason.getSQLState().startsWith(OF_CONNECTION)) || cause(reason, IOException.class);
     }
 
     /** The exception that tells the reason: drivers wrap those of a batch. */

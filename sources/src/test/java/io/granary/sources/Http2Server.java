@@ -121,7 +121,7 @@ final class Http2Server implements AutoCloseable {
                 int flags = in.readUnsignedByte();
                 int stream = in.readInt();
                 byte[] payload = in.readNBytes(length);
-                if (type == SETTINGS && (flags & ACK) == 0 || type == PING && (flags & ACK) == 0) {
+                if ((type == SETTINGS && (flags & ACK) == 0) || (type == PING && (flags & ACK) == 0)) {
                     frame(socket, out, type, ACK, 0, type == PING ? payload : new byte[0]);
                 } else if ((type == HEADERS || type == DATA) && (flags & END_STREAM) != 0) {
                     Thread.ofVirtual().start(() -> answer(socket, out, stream));

@@ -78,7 +78,7 @@ final class GranaryExtension implements BeforeEachCallback, ParameterResolver {
         @Nullable ExtensionContext found = null;
         for (ExtensionContext each = test; each.getTestClass().isPresent(); each = each.getParent().orElseThrow()) {
             boolean same = found != null && found.getTestClass().equals(each.getTestClass());
-            if (same || found == null && AnnotationSupport.isAnnotated(each.getTestClass(), GranaryTest.class)) {
+            if (same || (found == null && AnnotationSupport.isAnnotated(each.getTestClass(), GranaryTest.class))) {
                 found = each;
             }
         }

@@ -160,7 +160,7 @@ final class Candidacy {
 
     boolean isOver() {
         long waitedMs = state.nowMs - askedMs;
-        return waitedMs > state.settings.electionMs() || isOvertaken() && waitedMs > overtakenMs;
+        return waitedMs > state.settings.electionMs() || (isOvertaken() && waitedMs > overtakenMs);
     }
 
     /** Takes back the requests for votes that still wait for the disk. */

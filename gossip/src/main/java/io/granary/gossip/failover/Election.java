@@ -170,7 +170,7 @@ public final class Election {
         // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does
         // not matter.
         boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.order() == FailoverOrder.FORCED;
-        if (candidacy == null && mayBegin && (isOrdered() || !hasSuccessor(primary) && isComplete(primary) && isFresh(primary))) {
+        if (candidacy == null && mayBegin && (isOrdered() || (!hasSuccessor(primary) && isComplete(primary) && isFresh(primary)))) {
             begin(primary);
         }
         if (candidacy != null) {
@@ -199,7 +199,7 @@ public final class Election {
             return false;
         }
         return isOrdered()
-                || primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !proof(primary).yieldsTo(primary);
+                || (primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !proof(primary).yieldsTo(primary));
     }
 
     private Proof proof(Node primary) {
@@ -303,7 +303,7 @@ public final class Election {
     private boolean isDue(Candidacy own) {
         long waitedMs = state.nowMs - own.begunMs;
         boolean counted = own.silentSiblings.isEmpty() || waitedMs >= CENSUS_MS;
-        return own.isOrdered() || counted && state.nowMs >= turnMs(own) && unresolved.canBeWon();
+        return own.isOrdered() || (counted && state.nowMs >= turnMs(own) && unresolved.canBeWon());
     }
 
     /**
@@ -351,7 +351,7 @@ public final class Election {
         boolean young = candidacy != null && candidacy.isOrdered()
                 ? state.nowMs < candidacy.begunMs + MANUAL_GRACE_MS
                 : state.nowMs < primary.failedMs + state.settings.nodeTimeoutMs() + COMPLAINT_GRACE_MS;
-        if (young || reason.equals(complaint) && state.nowMs - complainedMs < COMPLAINT_MS) {
+        if (young || (reason.equals(complaint) && state.nowMs - complainedMs < COMPLAINT_MS)) {
             return;
         }
         complaint = reason;

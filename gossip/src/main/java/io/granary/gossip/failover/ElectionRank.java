@@ -104,7 +104,7 @@ final class ElectionRank {
             return state.records.hasMore(node, me) || (!state.records.hasMore(me, node) && comesFirst(node, me));
         }
         return isRival(node)
-                && (node.offset > me.offset || node.offset == me.offset && comesFirst(node, me));
+                && (node.offset > me.offset || (node.offset == me.offset && comesFirst(node, me)));
     }
 
     /** Of two replicas with equal data, the priority decides which is first, then the preferred zone, then the smaller ID. */

@@ -56,7 +56,7 @@ final class ForgottenClaims {
             return;
         }
         SlotSet slots = withoutLaterOwners(claim);
-        if (slots.isEmpty() || epoch == me.configEpoch() && me.slots().containsAll(slots)) {
+        if (slots.isEmpty() || (epoch == me.configEpoch() && me.slots().containsAll(slots))) {
             return;
         }
         state.warning("The nodes file is older than my claim of slots " + slots + " in epoch " + epoch

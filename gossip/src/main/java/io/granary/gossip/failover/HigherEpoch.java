@@ -79,7 +79,7 @@ public final class HigherEpoch {
         Node me = state.myself;
         boolean barred = UnresolvedElections.bars(me, me.configEpoch());
         contested |= barred;
-        boolean bound = state.handOver.epochBound || state.handOver.awaitsGrant && !urgent;
+        boolean bound = state.handOver.epochBound || (state.handOver.awaitsGrant && !urgent);
         if (confirmation == null || bound || !state.data.mayChangeClaim() || barred || !confirmation.step()) {
             return;
         }

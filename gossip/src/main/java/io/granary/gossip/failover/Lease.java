@@ -162,7 +162,7 @@ public final class Lease {
         boolean leads = state.myself.ownsSlots();
         boolean pausedNow = state.failover.pausedOffset >= 0;
         seenChanges = leads != leading || paused != pausedNow ? -1 : seenChanges;
-        if (leads != leading || paused && !pausedNow) {
+        if (leads != leading || (paused && !pausedNow)) {
             dropPledges();
             earlierUntilMs = NO_PLEDGE_MS;
             agreedEpoch = 0;

@@ -89,7 +89,7 @@ public final class ManualFailover {
             return FailoverOrder.FORCED;
         }
         Node primary = state.myself.primary;
-        boolean stands = complete || !pausesFirst && primary != null && !primary.is(NodeFlag.FAIL);
+        boolean stands = complete || (!pausesFirst && primary != null && !primary.is(NodeFlag.FAIL));
         return stands ? FailoverOrder.AGREED : FailoverOrder.NONE;
     }
 
@@ -143,7 +143,7 @@ public final class ManualFailover {
     private void askForPause() {
         Node primary = state.myself.primary;
         Link link = primary == null ? null : primary.openLink();
-        if (link == null || link == asked && awaitsPause) {
+        if (link == null || (link == asked && awaitsPause)) {
             return;
         }
         awaitsPause = true;

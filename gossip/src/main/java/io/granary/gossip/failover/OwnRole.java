@@ -135,7 +135,7 @@ public final class OwnRole {
     /** Whether replication already follows this node's present primary. If not, its status may be about the former one. */
     private boolean followsPrimary() {
         Node primary = state.myself.primary;
-        return primary == null || told != null && told.primary().equals(primary.id);
+        return primary == null || (told != null && told.primary().equals(primary.id));
     }
 
     /**

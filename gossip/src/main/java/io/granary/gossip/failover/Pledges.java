@@ -74,7 +74,7 @@ public final class Pledges {
         votesAsOwner = state.voters.includesAsOwner(state.myself);
         if (!state.voters.includes(state.myself)) {
             voterSinceMs = -1;
-        } else if (voterSinceMs < 0 || votesAsOwner && !wasOwner) {
+        } else if (voterSinceMs < 0 || (votesAsOwner && !wasOwner)) {
             voterSinceMs = state.nowMs;
         }
     }

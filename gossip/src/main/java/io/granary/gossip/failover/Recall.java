@@ -74,12 +74,12 @@ public final class Recall {
         }
         return !header.isPrimary()
                 || header.configEpoch() < sender.configEpoch()
-                || header.configEpoch() == sender.configEpoch() && !header.slots().containsAll(messages.claimsOf(sender));
+                || (header.configEpoch() == sender.configEpoch() && !header.slots().containsAll(messages.claimsOf(sender)));
     }
 
     /** Whether the sender may lack a grant that its successor has to inherit. */
     public boolean mayLackGrants(BusHeader header) {
-        return recalls(header) || state.settings.replicas().writeQuorum() && header.requireStamp().behind();
+        return recalls(header) || (state.settings.replicas().writeQuorum() && header.requireStamp().behind());
     }
 
     private boolean recalls(BusHeader header) {
@@ -139,7 +139,7 @@ public final class Recall {
     public void step() {
         if (state.data.memory() == Memory.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
             state.data.enter(Memory.TRUSTED);
-        } else if (state.data.recalls() && (state.failover.elected || hasEnoughAnswers() && forgotten.areStored())) {
+        } else if (state.data.recalls() && (state.failover.elected || (hasEnoughAnswers() && forgotten.areStored()))) {
             state.data.enter(Memory.TRUSTED);
             answered.clear();
             reliable.clear();
@@ -158,11 +158,11 @@ public final class Recall {
     private boolean hasEnoughAnswers() {
         List<Node> voters = others().stream().filter(state.voters::includes).toList();
         boolean majority = state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || answered.contains(node));
-        if (majority && answered.containsAll(voters.isEmpty() ? others() : voters)
+        if ((majority && answered.containsAll(voters.isEmpty() ? others() : voters))
                 || state.voters.isMajority(reliable::contains, owner -> !UnresolvedElections.bars(owner, owner.configEpoch()))) {
             return true;
         }
-        if (!majority || forgotten.any() && !answered.containsAll(voters)) {
+        if (!majority || (forgotten.any() && !answered.containsAll(voters))) {
             majoritySinceMs = -1;
             return false;
         }

@@ -97,10 +97,10 @@ public final class Reelection {
     /** To be called after every input. */
     void step() {
         Node me = state.myself;
-        boolean needed = UnresolvedElections.bars(me, me.configEpoch()) || wanted != null && !wonWanted || needsLaterClaim()
+        boolean needed = UnresolvedElections.bars(me, me.configEpoch()) || (wanted != null && !wonWanted) || needsLaterClaim()
                 || unresolved.isDoubted();
         if (!me.ownsSlots() || !needed || state.failover.successor != null || !state.data.mayServe()
-                || state.handOver.epochBound && state.handOver.rival == null && wanted == null) {
+                || (state.handOver.epochBound && state.handOver.rival == null && wanted == null)) {
             epoch = 0;
             askMs = -1;
         } else if (askMs < 0) {

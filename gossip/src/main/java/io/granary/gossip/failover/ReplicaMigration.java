@@ -108,8 +108,8 @@ public final class ReplicaMigration {
             }
             int siblings = replicas.getOrDefault(primary, 0);
             int others = siblings < most ? 0 : shardsInOneZone(node, orphan, elsewhere);
-            boolean better = others < own || others == own && node.id.compareTo(state.myself.id) < 0;
-            if (siblings > most || siblings == most && better) {
+            boolean better = others < own || (others == own && node.id.compareTo(state.myself.id) < 0);
+            if (siblings > most || (siblings == most && better)) {
                 return false;
             }
         }

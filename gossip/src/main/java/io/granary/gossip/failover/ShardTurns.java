@@ -40,7 +40,7 @@ final class ShardTurns {
 
     /** A replica of another shard asks for votes. Of two requests in one epoch, all nodes regard the same one as the last. */
     void asked(Node itsPrimary, long epoch) {
-        if (last == null || epoch > lastEpoch || epoch == lastEpoch && itsPrimary.id.compareTo(last) > 0) {
+        if (last == null || epoch > lastEpoch || (epoch == lastEpoch && itsPrimary.id.compareTo(last) > 0)) {
             last = itsPrimary.id;
             lastEpoch = epoch;
             lastMs = state.nowMs;

@@ -114,7 +114,7 @@ public final class StepDown {
         complainedMs = state.nowMs;
         for (Node node : state.nodes()) {
             // a crash may lose the last changes of the nodes file; what an older folder lacks, the majority names
-            boolean related = !whole && !node.isFailing() || node.shard().equals(state.myself.shard());
+            boolean related = (!whole && !node.isFailing()) || node.shard().equals(state.myself.shard());
             if (node != state.myself && !node.ownsSlots() && related && !node.witness && !node.is(NodeFlag.HANDSHAKE)) {
                 unheard.add(node);
             }
@@ -157,7 +157,7 @@ public final class StepDown {
             return;
         }
         BusHeader.Stamp stamp = heartbeat.header().stamp();
-        if (stamp == null || stamp.answered() > askedFrom && !stamp.sure()) {
+        if (stamp == null || (stamp.answered() > askedFrom && !stamp.sure())) {
             answered.add(sender);
         }
         proof.told(heartbeat, ReplicationStatus.NO_EPOCH);
@@ -186,7 +186,8 @@ public final class StepDown {
 
     /** A primary without slots has acknowledged writes, too, if a slot moves key by key. */
     private boolean leadsData() {
-        return state.myself.ownsSlots() || state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys();
+        return state.myself.ownsSlots()
+                || (state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys());
     }
 
     private boolean canReplace(Node replica) {
@@ -229,7 +230,7 @@ public final class StepDown {
 
     /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */
     private boolean isAlone() {
-        return state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing() && node.dataReceivedMs == 0);
+        return state.nodes().stream().allMatch(node -> node == state.myself || (node.isFailing() && node.dataReceivedMs == 0));
     }
 
     private void serve() {

@@ -218,7 +218,7 @@ public final class UnresolvedElections {
 
     /** A source without slots must still find out whether a successor has moved its keys. */
     private boolean mayHaveSuccessor(Node node) {
-        return node.ownsSlots() || node == state.myself && state.isSource();
+        return node.ownsSlots() || (node == state.myself && state.isSource());
     }
 
     /**
@@ -247,7 +247,7 @@ public final class UnresolvedElections {
     /** Whether this primary, or another one with slots in the same shard, may have a successor of which this node has not heard. */
     public boolean isOpenOver(Node primary) {
         return state.contested().stream().anyMatch(node ->
-                (node == primary && node.isPrimary() || node.ownsSlots() && node.shard().equals(primary.shard()))
+                ((node == primary && node.isPrimary()) || (node.ownsSlots() && node.shard().equals(primary.shard())))
                         // a replaced primary stays contested for as long as it is down, but the result is known earlier
                         && state.successorOf(node, node.contestedEpoch) == null);
     }

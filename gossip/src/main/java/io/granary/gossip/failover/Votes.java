@@ -119,8 +119,8 @@ public final class Votes {
 
     /** One or two named voters have no majority without this node. */
     private boolean hasHeardEnough() {
-        return state.voters.isMajority(node -> heard.contains(node.id)) || state.voters.list().isNamed()
-                && state.voters.all().stream().allMatch(node -> node == state.myself || heard.contains(node.id));
+        return state.voters.isMajority(node -> heard.contains(node.id)) || (state.voters.list().isNamed()
+                && state.voters.all().stream().allMatch(node -> node == state.myself || heard.contains(node.id)));
     }
 
     /** Whether this node remembers all of its votes and can store a new one. */
@@ -300,7 +300,7 @@ public final class Votes {
         if (state.lastVoteEpoch() == state.currentEpoch()) {
             return "already voted for epoch " + state.currentEpoch();
         }
-        boolean handsOver = request.has(BusHeader.FORCE_ACK) || state.data.isBehind() && candidate.primary == state.myself;
+        boolean handsOver = request.has(BusHeader.FORCE_ACK) || (state.data.isBehind() && candidate.primary == state.myself);
         long handedOverIn = handsOver ? request.currentEpoch() : 0;
         if (!unresolved.mayVoteFor(candidate, handedOverIn)) {
             return "my own place is contested";
@@ -324,7 +324,7 @@ public final class Votes {
 
     private @Nullable String refusalToReplace(Node primary, Node candidate, BusHeader request) {
         boolean ordered = request.has(BusHeader.FORCE_ACK);
-        boolean failed = primary.is(NodeFlag.FAIL) || primary == state.myself && state.data.isBehind();
+        boolean failed = primary.is(NodeFlag.FAIL) || (primary == state.myself && state.data.isBehind());
         if (!failed && !ordered) {
             return "its master is up";
         }

@@ -168,13 +168,13 @@ final class Claims {
         if (open != null && !open.isBack() && open.job().equals(step.job())) {
             return await(number);
         }
-        boolean unsure = open != null && open.slots().intersects(step.slots())
+        boolean unsure = (open != null && open.slots().intersects(step.slots()))
                 || recovery.slots().intersects(step.slots());
         // The slots are its own by the claim or in a later epoch. The former owner may not know yet that it has lost them.
         boolean mine = state.myself.configEpoch() >= step.epoch() && state.myself.slots().containsAll(step.slots());
         // This node may since have granted to another one what it was sure of.
         OpenHandOver granted = grants.open();
-        if (unsure || !mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots())) {
+        if (unsure || (!mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots()))) {
             return UNDECIDED;
         }
         if (mine) {
@@ -248,7 +248,7 @@ final class Claims {
 
     /** Whether this node is claiming slots for a job, or has a waiting request to do so. */
     boolean isClaiming(String job) {
-        return open != null && open.job().equals(job) || waiting.stream().anyMatch(each -> each.step.job().equals(job));
+        return (open != null && open.job().equals(job)) || waiting.stream().anyMatch(each -> each.step.job().equals(job));
     }
 
     // -- as time goes by

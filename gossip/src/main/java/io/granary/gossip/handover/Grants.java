@@ -263,7 +263,7 @@ public final class Grants {
         for (int slot = grant.slots().next(0); slot >= 0; slot = grant.slots().next(slot + 1)) {
             Node owner = state.owner(slot);
             if (owner == null || state.isAbandoned(slot) || owner == state.myself || owner.configEpoch() < grant.epoch() + 2
-                    || owner.isPredecessorOf(state.myself) || target != null && owner.shard().equals(target.shard())) {
+                    || owner.isPredecessorOf(state.myself) || (target != null && owner.shard().equals(target.shard()))) {
                 return false;
             }
         }

@@ -216,8 +216,8 @@ public final class HandOver {
                 && sender.slots().minus(state.abandoned()).equals(ping.slots())
                 && state.out.failure() == null;
         return same && (confirmsAsReplica(sender)
-                || !ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord()
-                        && state.data.mayVote());
+                || (!ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord()
+                        && state.data.mayVote()));
     }
 
     /** Whether the answer only tells the sender that its replica knows a claim. That of a named voter counts for a majority, too. */

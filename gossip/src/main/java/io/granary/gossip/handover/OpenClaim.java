@@ -200,7 +200,7 @@ final class OpenClaim {
 
     boolean changesVoters() {
         return stage != Stage.ENDING && state.voters.list().countsOwners()
-                && (removesVoter() || !back && state.myself.slotCount() == slots.size());
+                && (removesVoter() || (!back && state.myself.slotCount() == slots.size()));
     }
 
     private boolean removesVoter() {

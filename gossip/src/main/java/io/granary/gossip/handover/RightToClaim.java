@@ -23,8 +23,8 @@ final class RightToClaim {
      */
     private boolean isSources(Node owner, OperatorRequest.ClaimSlots step) {
         Node source = state.node(step.source());
-        return owner == source || source != null && owner.shard().equals(source.shard())
-                && owner.configEpoch() < Math.max(step.epoch(), step.sourceEpoch());
+        return owner == source || (source != null && owner.shard().equals(source.shard())
+                && owner.configEpoch() < Math.max(step.epoch(), step.sourceEpoch()));
     }
 
     /** Whether the owner is the target that this node has replaced without the slots. Its claim can reach no majority in that epoch. */
@@ -61,7 +61,7 @@ final class RightToClaim {
         SlotSet unowned = step.slots();
         for (Node owner : state.ownersOf(step.slots())) {
             boolean undecided = owner != state.myself && owner.shard().equals(state.myself.shard());
-            if (undecided || source != null && owner.shard().equals(source.shard())) {
+            if (undecided || (source != null && owner.shard().equals(source.shard()))) {
                 return false;
             }
             unowned = unowned.minus(owner.slots());

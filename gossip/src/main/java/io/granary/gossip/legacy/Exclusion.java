@@ -99,7 +99,7 @@ public final class Exclusion {
     private String findRefusal() {
         boolean large = state.ownerCount() > KnownOwners.ALL_TOLD_MOST;
         return state.nodes().stream()
-                .filter(node -> tellingLittle.contains(node) || large && node.newest != null && !node.comparesOwners).findFirst()
+                .filter(node -> tellingLittle.contains(node) || (large && node.newest != null && !node.comparesOwners)).findFirst()
                 .map(node -> "node " + node + " runs another server or an earlier release").orElse("");
     }
 

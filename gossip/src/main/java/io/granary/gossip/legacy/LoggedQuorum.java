@@ -286,7 +286,7 @@ public final class LoggedQuorum implements WriteQuorum {
             NodeView known = view.node(each.node());
             boolean inStep = around.acknowledged(each.node()) >= seenOffset && known != null && follows(view, known)
                     && mayCount(view, each.node());
-            if (inStep || known != null && sets.nodes().contains(each.node())) {
+            if (inStep || (known != null && sets.nodes().contains(each.node()))) {
                 sessions.putIfAbsent(each.node(), each.session());
             }
         }
@@ -302,7 +302,7 @@ public final class LoggedQuorum implements WriteQuorum {
         Set<NodeId> counted = sessions.keySet().stream().filter(node -> mayCount(view, node)).collect(Collectors.toUnmodifiableSet());
         boolean complete = excludes || sessions.keySet().containsAll(sets.nodes());
         boolean changed = !counted.equals(told) || epoch != toldEpoch || newcomers;
-        if (excludes && epoch != toldEpoch || !telling && complete && sets.settled() && changed) {
+        if ((excludes && epoch != toldEpoch) || (!telling && complete && sets.settled() && changed)) {
             newcomers = false;
             sets.add(counted, epoch);
             told = counted;

@@ -183,7 +183,7 @@ public final class Gossip {
         Node me = state.myself;
         return new Hindrances(
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
-                health.confirming() || me.ownsSlots() && state.data.recalls(),
+                health.confirming() || (me.ownsSlots() && state.data.recalls()),
                 me.ownsSlots() && safety.isContested(), election.hindrance(), exclusion.refusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected(), voters.overdue());
     }

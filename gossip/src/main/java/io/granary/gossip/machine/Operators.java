@@ -140,7 +140,7 @@ final class Operators {
     }
 
     private static boolean changesOwnSlots(OperatorRequest request) {
-        return request instanceof OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) && changesOwnSlots(rehearsed)
+        return (request instanceof OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) && changesOwnSlots(rehearsed))
                 || request instanceof OperatorRequest.DelSlots
                 || request instanceof OperatorRequest.FlushSlots
                 || request instanceof OperatorRequest.SetSlotNode

@@ -128,7 +128,7 @@ final class Reception {
             // gossip has brought a node that counts other majorities, and it is soon regarded as failed
             return;
         }
-        if (sender != null && (!duplicates.admits(link, sender, message.header()) || link.inbound && !links.identify(link, sender))) {
+        if (sender != null && (!duplicates.admits(link, sender, message.header()) || (link.inbound && !links.identify(link, sender)))) {
             return;
         }
         if (sender != null && link.node == sender) {
@@ -380,7 +380,7 @@ final class Reception {
             // The replica may have been excluded. It could neither say why it gets no votes, nor take over by order.
             messages.update(link, claimant);
         }
-        if (claimant == null || claimant.slots().equals(header.slots()) && state.abandoned().isEmpty()) {
+        if (claimant == null || (claimant.slots().equals(header.slots()) && state.abandoned().isEmpty())) {
             return;
         }
         if (sender.isPrimary()) {
@@ -405,7 +405,7 @@ final class Reception {
             failures.reported(node, sender, entry);
             failures.heardOf(node, entry);
             // If the node is connected to this one, its own address counts. Others may have heard of it before it moved.
-            boolean sought = node.isFailing() || node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node);
+            boolean sought = node.isFailing() || (node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node));
             if (sought && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
                 membership.heardOfMove(node, entry);
             }

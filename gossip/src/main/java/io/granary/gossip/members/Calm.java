@@ -61,7 +61,7 @@ public final class Calm {
                 && !node.is(NodeFlag.HANDSHAKE)
                 && !node.meeting
                 && !(node.renewsLease && node.askedMs <= node.pingReceivedMs)
-                && (node.pingSentMs == 0 || node.pingSentMs == state.nowMs && !mayCallTheRoll());
+                && (node.pingSentMs == 0 || (node.pingSentMs == state.nowMs && !mayCallTheRoll()));
     }
 
     /** A rest right after a ping would delay the {@link RollCall} of a large cluster, and so its failovers. */

@@ -60,7 +60,7 @@ public final class Duplicates {
     /** Whether a message with the ID of a member counts as one of this member. */
     public boolean admits(Link link, Node member, BusHeader header) {
         BusHeader.Stamp stamp = header.stamp();
-        if (stamp == null || link.inbound && link.node == member) {
+        if (stamp == null || (link.inbound && link.node == member)) {
             return true;
         }
         if (!link.inbound) {
@@ -74,7 +74,7 @@ public final class Duplicates {
             ignore(suspect, link, header);
             return false;
         }
-        if (member.newest != null && member.newest.boot() == stamp.boot() || !isElsewhere(link, member, header) || !mayAnswer(member)) {
+        if ((member.newest != null && member.newest.boot() == stamp.boot()) || !isElsewhere(link, member, header) || !mayAnswer(member)) {
             suspects.remove(stamp.boot());
             return true;
         }
@@ -110,7 +110,7 @@ public final class Duplicates {
 
     private static boolean isElsewhere(Link link, Node member, BusHeader header) {
         return !member.ip.equals(header.ip().isEmpty() ? link.peerIp : header.ip()) || member.busPort != header.busPort()
-                || member.inbound != null && !member.inbound.peerIp.equals(link.peerIp);
+                || (member.inbound != null && !member.inbound.peerIp.equals(link.peerIp));
     }
 
     private boolean mayAnswer(Node member) {

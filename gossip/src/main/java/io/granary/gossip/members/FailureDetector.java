@@ -118,8 +118,8 @@ public final class FailureDetector {
      * voters, because the other one is no majority. The other one would only stop to serve its own slots earlier.
      */
     public void refused(Node node) {
-        if (node.isFailing() || state.nowMs < deafUntilMs || node.ownsSlots() && !hasReplica(node)
-                || state.voters.includes(node) && !state.voters.isMajority(other -> other != node)) {
+        if (node.isFailing() || state.nowMs < deafUntilMs || (node.ownsSlots() && !hasReplica(node))
+                || (state.voters.includes(node) && !state.voters.isMajority(other -> other != node))) {
             return;
         }
         refusing.putIfAbsent(node, state.nowMs);
@@ -177,7 +177,7 @@ public final class FailureDetector {
     private boolean isBack(Node node, long refusedMs) {
         return node.dataReceivedMs >= refusedMs
                 || node.inbound != null
-                || node.link != null && node.link.up
+                || (node.link != null && node.link.up)
                 || state.node(node.id) != node;
     }
 
@@ -291,7 +291,7 @@ public final class FailureDetector {
         // This runs for each report, so the reports are checked one by one only if they may be enough with this node and the suspect.
         int needed = state.voters.quorum() - 2;
         if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed || !state.voters.isMajority(
-                voter -> voter == state.myself || voter == node && reportsItself || node.failureReports.containsKey(voter))) {
+                voter -> voter == state.myself || (voter == node && reportsItself) || node.failureReports.containsKey(voter))) {
             return;
         }
         state.notice("Marking node " + node + " as failing (quorum reached).");

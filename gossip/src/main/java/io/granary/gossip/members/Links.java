@@ -258,7 +258,7 @@ public final class Links {
         boolean peerIsBack = node.inbound != null && node.inbound.order > link.order;
         if (!link.up) {
             close(link);
-        } else if (expired || peerIsBack && !kept.replacedEarly) {
+        } else if (expired || (peerIsBack && !kept.replacedEarly)) {
             unanswered.put(node, kept.next(!expired));
             close(link);
         } else if (state.nowMs - node.askedMs > timeoutMs) {

@@ -93,7 +93,7 @@ public final class Membership {
     /** Whether the list of a stranger would replace that of this cluster, although no node here is known to have chosen it. */
     private boolean hasOtherVoters(VoterList told) {
         VoterList own = state.voters.list();
-        return (own.isNamed() || told.isNamed() && state.allOwned()) && told.version() >= own.version() && !told.equals(own)
+        return (own.isNamed() || (told.isNamed() && state.allOwned())) && told.version() >= own.version() && !told.equals(own)
                 && state.nodes().stream().noneMatch(node -> told.names(node.id));
     }
 

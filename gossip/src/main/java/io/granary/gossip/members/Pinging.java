@@ -127,7 +127,7 @@ public final class Pinging {
 
     private boolean isDue(Node node) {
         return state.nowMs - node.pongReceivedMs > state.settings.nodeTimeoutMs() / 2
-                || node.renewsLease && node.askedMs <= node.pingReceivedMs && state.nowMs - node.pingReceivedMs > Pledges.lengthMs(state);
+                || (node.renewsLease && node.askedMs <= node.pingReceivedMs && state.nowMs - node.pingReceivedMs > Pledges.lengthMs(state));
     }
 
     private void renewLease() {

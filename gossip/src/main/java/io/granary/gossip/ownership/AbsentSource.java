@@ -39,7 +39,7 @@ public final class AbsentSource {
         Node me = state.myself;
         boolean contested = UnresolvedElections.bars(me, me.configEpoch());
         wasContested |= contested;
-        if (state.isSource() && !me.ownsSlots() && (lostClosedSlots || wasContested && replicas.stream().anyMatch(this::hasLeft))) {
+        if (state.isSource() && !me.ownsSlots() && (lostClosedSlots || (wasContested && replicas.stream().anyMatch(this::hasLeft)))) {
             state.notice("The moves of this node have ended in its absence: its keys are out of date");
             state.dropKeys(SlotSet.of(state.open.migrating.keySet().stream().mapToInt(slot -> slot)));
             state.open.migrating.clear();

@@ -91,7 +91,7 @@ public final class SlotClaims {
      * @param predecessor the primary that the claimer followed until this message; null if it was no replica
      */
     public void claimed(Node claimer, long epoch, SlotSet slots, @Nullable Node predecessor) {
-        if (claimer == state.myself || claimer.slots().equals(slots) && state.abandoned().isEmpty()) {
+        if (claimer == state.myself || (claimer.slots().equals(slots) && state.abandoned().isEmpty())) {
             return;
         }
         Node me = state.myself;
@@ -136,7 +136,7 @@ public final class SlotClaims {
         }
         return slots.filter(slot -> {
             Node source = state.open.importing.get(slot);
-            return source == null || source == state.owner(slot) && source.shard().equals(claimer.shard());
+            return source == null || (source == state.owner(slot) && source.shard().equals(claimer.shard()));
         });
     }
 
@@ -208,7 +208,7 @@ public final class SlotClaims {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.data.recalls())) {
+        if (sameShard || (state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.data.recalls()))) {
             role.followSuccessor(claimer);
         } else if (mine == state.myself) {
             // The slots may still come back, or keys are left. The replicas wait, too, and then go where this node goes.

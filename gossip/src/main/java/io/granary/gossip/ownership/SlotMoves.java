@@ -159,8 +159,8 @@ public final class SlotMoves {
             case OperatorRequest.SetSlotNode set -> setOwner(set);
         }
         boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
-        if (state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting)
-                || state.settings.replicas().writeQuorum() && state.open.contains(request.slot())) {
+        if ((state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting))
+                || (state.settings.replicas().writeQuorum() && state.open.contains(request.slot()))) {
             state.changedDurably();
         } else {
             state.changedForTheProcess();

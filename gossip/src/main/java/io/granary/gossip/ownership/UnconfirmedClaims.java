@@ -182,7 +182,7 @@ public final class UnconfirmedClaims {
             return state.nowMs > endMs;
         }
         return !elections.mayHideWinner(arrival.source, state.myConfigEpoch()) && state.nodes().stream()
-                .filter(node -> node == state.myself.primary || node.ownsSlots() && node.shard().equals(arrival.source.shard()))
+                .filter(node -> node == state.myself.primary || (node.ownsSlots() && node.shard().equals(arrival.source.shard())))
                 .allMatch(node -> node == state.myself || node.dataReceivedMs > endMs);
     }
 
@@ -197,7 +197,7 @@ public final class UnconfirmedClaims {
             askedMs = state.nowMs;
             boolean quorum = state.settings.replicas().writeQuorum();
             passesOn = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.ownsSlots());
-            state.open.changesVoters = passesOn || quorum && state.myself.slotCount() == asked.size();
+            state.open.changesVoters = passesOn || (quorum && state.myself.slotCount() == asked.size());
             beginQuestion();
         }
     }

@@ -42,12 +42,12 @@ public final class KnownOwners {
     /** What a ping to a node says about the owners. {@code sure}: the ping asks for a confirmation. */
     List<PingExtension> ofPing(Node receiver, boolean sure) {
         boolean wantsPledge = state.voters.includes(receiver) && state.myself.ownsSlots();
-        if (!receiver.comparesOwners || !sure && !state.data.recalls() && !wantsPledge) {
+        if (!receiver.comparesOwners || (!sure && !state.data.recalls() && !wantsPledge)) {
             return List.of();
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
         boolean needsAnswer = sure || state.downReason.isEmpty() || state.ownerCount() <= ALL_TOLD_MOST;
-        boolean compares = state.data.recalls() || sure && state.changesVoters() || needsAnswer && knowsOtherVoters(receiver);
+        boolean compares = state.data.recalls() || (sure && state.changesVoters()) || (needsAnswer && knowsOtherVoters(receiver));
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 
@@ -119,7 +119,7 @@ public final class KnownOwners {
     }
 
     private boolean mayBeTold(Node owner) {
-        return owner != state.myself || owner.configEpoch() == state.storedConfigEpoch && state.failover.succeeded == null;
+        return owner != state.myself || (owner.configEpoch() == state.storedConfigEpoch && state.failover.succeeded == null);
     }
 
     private long fingerprint(Node owner, SlotSet abandoned) {

@@ -132,7 +132,7 @@ public final class Messages {
         BusHeader header = headers.next();
         // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
         boolean provisional = !state.out.isStored(asker.storedFrom)
-                && (asker.isPrimary() && !asker.ownsSlots() || !state.myself.ownsSlots() && isAloneInFile());
+                && ((asker.isPrimary() && !asker.ownsSlots()) || (!state.myself.ownsSlots() && isAloneInFile()));
         if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), pledgeMs));
         }
@@ -362,7 +362,7 @@ public final class Messages {
     /** Redis would log a warning for each list, and can only be a member while the owners vote. */
     private List<PingExtension> withVoters(@Nullable Node receiver, List<PingExtension> others) {
         VoterList list = state.voters.list();
-        if (list.version() == 0 || !list.isNamed() && (receiver == null || !receiver.countsNamedVoters)) {
+        if (list.version() == 0 || (!list.isNamed() && (receiver == null || !receiver.countsNamedVoters))) {
             return others;
         }
         List<PingExtension> all = new ArrayList<>(others);

@@ -110,7 +110,7 @@ public final class Outbox {
 
     public void tick(long nowMs) {
         tickMs = nowMs;
-        saveNow |= saveSoon || written && nowMs - syncedMs >= WRITTEN_MS || failure != null && nowMs >= retryMs;
+        saveNow |= saveSoon || (written && nowMs - syncedMs >= WRITTEN_MS) || (failure != null && nowMs >= retryMs);
         retryMs = saveNow ? nowMs + RETRY_MS : retryMs;
     }
 

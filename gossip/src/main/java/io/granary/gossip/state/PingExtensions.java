@@ -40,7 +40,7 @@ final class PingExtensions {
     List<PingExtension> of(Link link) {
         List<PingExtension> extensions = new ArrayList<>();
         Node receiver = link.node;
-        boolean foreign = receiver == null || receiver.newest == null && receiver.dataReceivedMs > 0;
+        boolean foreign = receiver == null || (receiver.newest == null && receiver.dataReceivedMs > 0);
         // a node that has not stored its election yet speaks as a replica, and a replica has granted nothing
         if (state.failover.succeeded == null && !foreign) {
             for (SlotGrant grant : state.handOver.granting) {
@@ -83,7 +83,7 @@ final class PingExtensions {
         Node primary = state.myself.primary;
         // a cluster with the promise has only Granary nodes, so even the first message may say this
         return receiver != null && (receiver.newest != null || state.settings.promised())
-                && (receiver.behind || state.data.isBehind() || primary != null && primary.behind);
+                && (receiver.behind || state.data.isBehind() || (primary != null && primary.behind));
     }
 
     /** The other nodes in the shard of a primary that may have lost data. That primary and its replicas may not know all of them. */

@@ -30,7 +30,7 @@ final class Answers {
     /** Whether a node answers. A primary keeps its FAIL for a while although it does. */
     static boolean runs(ClusterState state, Node node) {
         return node == state.myself
-                || node.openLink() != null && (!node.isFailing() || state.nowMs - node.dataReceivedMs < state.settings.nodeTimeoutMs());
+                || (node.openLink() != null && (!node.isFailing() || state.nowMs - node.dataReceivedMs < state.settings.nodeTimeoutMs()));
     }
 
     /** The nodes that speak for some voters. Any member may become an owner at any time, so all speak for the owners. */

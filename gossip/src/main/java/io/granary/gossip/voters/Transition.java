@@ -79,7 +79,8 @@ final class Transition {
         Node me = state.myself;
         boolean tellsOwnShard = me.primary == null ? me.configEpoch() == state.storedConfigEpoch : !me.primary.claimOnlyAnnounced;
         return list.forced()
-                || state.data.mayVote() && votes.canBeStored() && tellsOwnShard && state.contested().size() <= GossipSection.ENTRIES_LIMIT;
+                || (state.data.mayVote() && votes.canBeStored() && tellsOwnShard
+                        && state.contested().size() <= GossipSection.ENTRIES_LIMIT);
     }
 
     void taughtBy(Node node) {
@@ -130,6 +131,6 @@ final class Transition {
     }
 
     private boolean mayRun(Node node) {
-        return Answers.runs(state, node) || !node.isFailing() && !node.is(NodeFlag.NOADDR);
+        return Answers.runs(state, node) || (!node.isFailing() && !node.is(NodeFlag.NOADDR));
     }
 }

@@ -48,7 +48,7 @@ final class VoterOrders {
             refuse(number, ANOTHER);
             return null;
         }
-        if (isComplete(voters) && !stuck || state.out.failure() != null) {
+        if ((isComplete(voters) && !stuck) || state.out.failure() != null) {
             // after a failed save, the reply is its error
             confirm(number);
             return null;

@@ -227,7 +227,7 @@ public final class Neighbourhood {
 
     private boolean cut(Machine one, Machine other) {
         return island.contains(one) != island.contains(other) || one.paused || other.paused
-                || one != other && separated.contains(Set.of(one, other));
+                || (one != other && separated.contains(Set.of(one, other)));
     }
 
     private Machine at(int busPort) {

@@ -46,6 +46,6 @@ final class OneListPerVersion implements Invariant {
             return true;
         }
         StoredVoters stored = node.disk().file().voters();
-        return stored.list().version() > version || stored.list().version() == version && inVersion.test(stored);
+        return stored.list().version() > version || (stored.list().version() == version && inVersion.test(stored));
     }
 }

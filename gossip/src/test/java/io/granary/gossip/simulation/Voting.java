@@ -30,7 +30,7 @@ enum Voting {
     /** Gives a healthy cluster the voters of its seed. */
     static void begin(Simulation simulation) {
         Voting kind = of(simulation);
-        if (kind == NAMED || kind == CHANGING && simulation.random().nextBoolean()) {
+        if (kind == NAMED || (kind == CHANGING && simulation.random().nextBoolean())) {
             simulation.nameVoters(anyNodes(simulation));
         }
         if (kind == CHANGING) {

@@ -16,7 +16,7 @@ abstract class CallNode extends ExpressionSite {
     }
 
     static CallNode of(ExpressionNode function, ExpressionNode[] arguments, int line) {
-        if (arguments.length > 3 || arguments.length > 0 && arguments[arguments.length - 1].isOpen()) {
+        if (arguments.length > 3 || (arguments.length > 0 && arguments[arguments.length - 1].isOpen())) {
             return new Many(function, new ListNode(arguments), line);
         }
         return switch (arguments.length) {

@@ -151,7 +151,7 @@ abstract class ComparisonNode extends ExpressionSite {
         private boolean withOtherLeft(Frame frame) {
             Object a = frame.value;
             Object b = right.value(frame);
-            return a == b && !(a instanceof Double) || Operations.equal(frame.at(this), a, b);
+            return (a == b && !(a instanceof Double)) || Operations.equal(frame.at(this), a, b);
         }
     }
 
@@ -168,7 +168,7 @@ abstract class ComparisonNode extends ExpressionSite {
         @Override
         boolean test(Frame frame) {
             Object value = left.value(frame);
-            return value == constant || value instanceof LuaString string && string.equals(constant);
+            return value == constant || (value instanceof LuaString string && string.equals(constant));
         }
     }
 }

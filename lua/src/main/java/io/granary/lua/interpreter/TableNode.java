@@ -41,7 +41,7 @@ final class TableNode extends ExpressionNode {
         int exponent = 0;
         int mantissa = size;
         while (mantissa >= 16) {
-            mantissa = mantissa + 1 >> 1;
+            mantissa = (mantissa + 1) >> 1;
             exponent++;
         }
         return mantissa << exponent;

@@ -80,7 +80,7 @@ public final class BaseLibrary {
 
     private static Object setMetatable(Call call) {
         LuaTable table = call.table(1);
-        if (call.count() < 2 || !call.isNil(2) && !(call.get(2) instanceof LuaTable)) {
+        if (call.count() < 2 || (!call.isNil(2) && !(call.get(2) instanceof LuaTable))) {
             throw call.badArgument(2, "nil or table expected");
         }
         if (table.metatable() != null && table.metatable().metamethod(Metamethod.METATABLE) != null) {

@@ -59,10 +59,10 @@ final class CharacterClass {
             case 'd' -> belongs = isDigit;
             case 'l' -> belongs = character >= 'a' && character <= 'z';
             case 'p' -> belongs = character > ' ' && character < 127 && !isLetter && !isDigit;
-            case 's' -> belongs = character == ' ' || character >= '\t' && character <= '\r';
+            case 's' -> belongs = character == ' ' || (character >= '\t' && character <= '\r');
             case 'u' -> belongs = character >= 'A' && character <= 'Z';
             case 'w' -> belongs = isLetter || isDigit;
-            case 'x' -> belongs = isDigit || (character | 0x20) >= 'a' && (character | 0x20) <= 'f';
+            case 'x' -> belongs = isDigit || ((character | 0x20) >= 'a' && (character | 0x20) <= 'f');
             case 'z' -> belongs = character == 0;
             default -> {
                 return kind == character;

@@ -9,7 +9,7 @@ final class UnsignedText {
     static Double parse(byte[] text, int base) {
         int at = skipBlanks(text, 0);
         boolean negative = at < text.length && text[at] == '-';
-        if (negative || at < text.length && text[at] == '+') {
+        if (negative || (at < text.length && text[at] == '+')) {
             at++;
         }
         if (base == 16 && at + 2 < text.length && text[at] == '0' && (text[at + 1] | 0x20) == 'x'
@@ -25,7 +25,7 @@ final class UnsignedText {
             value = value * base + digit;
         }
         int end = skipBlanks(text, at);
-        if (at == start || end < text.length && text[end] != 0) {
+        if (at == start || (end < text.length && text[end] != 0)) {
             return null;
         }
         return toDouble(overflow ? -1 : negative ? -value : value);
@@ -33,7 +33,7 @@ final class UnsignedText {
 
     private static int skipBlanks(byte[] text, int from) {
         int at = from;
-        while (at < text.length && (text[at] == ' ' || text[at] >= '\t' && text[at] <= '\r')) {
+        while (at < text.length && (text[at] == ' ' || (text[at] >= '\t' && text[at] <= '\r'))) {
             at++;
         }
         return at;
@@ -42,6 +42,6 @@ final class UnsignedText {
     /** Converts an unsigned number to the nearest double. */
     private static double toDouble(long unsigned) {
         // The lowest bit is kept when the number is halved, so that ties are still rounded correctly.
-        return unsigned >= 0 ? unsigned : (double) (unsigned >>> 1 | unsigned & 1) * 2;
+        return unsigned >= 0 ? unsigned : (double) (unsigned >>> 1 | (unsigned & 1)) * 2;
     }
 }

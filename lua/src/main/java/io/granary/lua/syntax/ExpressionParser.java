@@ -303,7 +303,7 @@ abstract class ExpressionParser {
                 fields.add(new Expression.Field(null, read(pending), tokens.lastLine()));
                 pending = null;
             }
-            if (tokens.token() == '[' || tokens.is(Token.NAME) && tokens.lookAhead() == '=') {
+            if (tokens.token() == '[' || (tokens.is(Token.NAME) && tokens.lookAhead() == '=')) {
                 fields.add(namedField());
             } else {
                 pending = expression();

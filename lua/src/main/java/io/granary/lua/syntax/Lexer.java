@@ -64,7 +64,7 @@ final class Lexer {
 
     /** Reads the next character if it is in a set. As in C, each set contains the zero byte. */
     private boolean take(String set) {
-        if (current == END || current != 0 && set.indexOf(current) < 0) {
+        if (current == END || (current != 0 && set.indexOf(current) < 0)) {
             return false;
         }
         saveAndAdvance();
@@ -193,7 +193,7 @@ final class Lexer {
     }
 
     private static boolean isLetter(int character) {
-        return character >= 'a' && character <= 'z' || character >= 'A' && character <= 'Z' || character == '_';
+        return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z') || character == '_';
     }
 
     private int word() {

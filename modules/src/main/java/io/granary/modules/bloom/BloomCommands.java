@@ -144,7 +144,7 @@ public final class BloomCommands {
         if (value.isFull() && value.header().isFixed()) {
             return Outcome.FULL;
         }
-        if (!growing || value.isFull() && !value.grow()) {
+        if (!growing || (value.isFull() && !value.grow())) {
             return Outcome.FAILED;
         }
         try {

@@ -73,12 +73,12 @@ final class CuckooFilter {
     }
 
     private static long other(long hash, int fingerprint) {
-        return hash ^ fingerprint * OTHER_BUCKET_FACTOR;
+        return hash ^ (fingerprint * OTHER_BUCKET_FACTOR);
     }
 
     /** The position of the bucket that a hash selects. */
     private long bucket(int table, long hash) {
-        return header.start(table) + (hash & header.buckets(table) - 1) * bucketSize;
+        return header.start(table) + (hash & (header.buckets(table) - 1)) * bucketSize;
     }
 
     private long find(long bucket, int content) {

@@ -217,7 +217,7 @@ public final class JsonArrayCommands {
         Document document = JsonValue.toRead(call, 1);
         try (JsonArguments value = new JsonArguments(call, 3, 4)) {
             Document searched = new Document().at(value.bytes());
-            if (document == null || path.legacy() && PathSearch.first(document, path) < 0) {
+            if (document == null || (path.legacy() && PathSearch.first(document, path) < 0)) {
                 throw new CommandException("ERR Path does not exist");
             }
             if (path.legacy()) {

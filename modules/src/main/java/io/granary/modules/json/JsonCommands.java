@@ -122,7 +122,7 @@ public final class JsonCommands {
         long record = JsonValue.toWrite(call, 1);
         try (JsonArguments patch = new JsonArguments(call, 3, 4)) {
             JsonPath path = PathParser.parse(call, 2);
-            replyWhether(call, record != SlotStore.NONE && mergePath(call, record, path, patch)
+            replyWhether(call, (record != SlotStore.NONE && mergePath(call, record, path, patch))
                     || new JsonAssignment(call, 1, record, path, patch, When.NEW).apply("json.merge"));
         }
     }

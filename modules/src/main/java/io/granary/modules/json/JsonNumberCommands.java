@@ -86,7 +86,7 @@ public final class JsonNumberCommands {
             }
             Document numbers = new Document().at(results);
             // The powers of older releases depend on their processors.
-            boolean differs = large || operation == NumberOperation.POWER && call.recording() && !call.allows(FeatureLevel.RELEASE_8);
+            boolean differs = large || (operation == NumberOperation.POWER && call.recording() && !call.allows(FeatureLevel.RELEASE_8));
             replace(call, record, matches, numbers, places, results, differs, event);
             reply(call, path.legacy(), numbers, places, last);
         }

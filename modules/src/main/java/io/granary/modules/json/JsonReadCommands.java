@@ -128,7 +128,7 @@ public final class JsonReadCommands {
     }
 
     private static void get(SlotCall call) {
-        if (call.argc() == 2 || call.argc() == 3 && call.request().length(2) > OPTION_BYTES_MAX) {
+        if (call.argc() == 2 || (call.argc() == 3 && call.request().length(2) > OPTION_BYTES_MAX)) {
             // The most common case by far: there are no options.
             JsonPath path = pathOrRoot(call);
             Document document = JsonValue.toRead(call, 1);

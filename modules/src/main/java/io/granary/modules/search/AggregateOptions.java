@@ -56,7 +56,7 @@ final class AggregateOptions {
             throw new CommandException("LIMIT exceeds maximum of " + max);
         }
         boolean isCut = max != SearchSettings.UNLIMITED && !withCursor
-            && (arranging == null || arranging instanceof Step.SortBy sortBy && sortBy.mayExceed(max));
+            && (arranging == null || (arranging instanceof Step.SortBy sortBy && sortBy.mayExceed(max)));
         if (isCut) {
             Arrangement.add(steps, new Step.Limit(0, max));
         }

@@ -71,7 +71,7 @@ public final class DocumentCommands {
     }
 
     private void delete(SlotCall call) {
-        if (call.argc() > 4 || call.argc() == 4 && !call.is(3, "DD")) {
+        if (call.argc() > 4 || (call.argc() == 4 && !call.is(3, "DD"))) {
             throw Errors.SYNTAX;
         }
         // a node that follows Redis may lack the index

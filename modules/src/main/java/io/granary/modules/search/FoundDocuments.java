@@ -103,7 +103,7 @@ final class FoundDocuments implements Documents {
     @Override
     public boolean isSortable(String name) {
         Field field = index.definition().field(name);
-        return fields.isComputed(name) || field != null && field.is(Flag.SORTABLE);
+        return fields.isComputed(name) || (field != null && field.is(Flag.SORTABLE));
     }
 
     @Override

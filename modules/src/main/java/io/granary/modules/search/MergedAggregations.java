@@ -243,8 +243,8 @@ public final class MergedAggregations implements AutoCloseable {
         List<String> computed = most.computed;
         return new MergedDocuments(
                 merged, computed, most.needed, !definition.json(),
-                name -> computed.contains(name) || !grouped && (isOfDocument(name) || definition.field(name) != null),
-                name -> computed.contains(name) || !grouped && (isOfDocument(name) || isSortable(definition.field(name))), unread);
+                name -> computed.contains(name) || (!grouped && (isOfDocument(name) || definition.field(name) != null)),
+                name -> computed.contains(name) || (!grouped && (isOfDocument(name) || isSortable(definition.field(name)))), unread);
     }
 
     static boolean isOfDocument(String name) {

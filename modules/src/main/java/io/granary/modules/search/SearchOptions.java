@@ -148,7 +148,7 @@ final class SearchOptions {
     /** Refuses a LIMIT above the maximum. A lower maximum than the default also ends the page. Returns whether the page has changed. */
     boolean limitRows(SearchSettings settings) {
         int max = settings.searchRowsMax();
-        if (rows > max && hasLimit || offset > max) {
+        if ((rows > max && hasLimit) || offset > max) {
             throw new CommandException((rows > max ? "LIMIT" : "OFFSET") + " exceeds maximum of " + max);
         }
         boolean isCut = max < ROWS_MAX && offset + rows > max;

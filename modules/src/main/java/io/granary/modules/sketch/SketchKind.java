@@ -109,7 +109,7 @@ public abstract class SketchKind extends ByteKind {
     protected final void checkReceived(ByteTree tree) {
         try (NativeBytes buffer = new NativeBytes()) {
             Header header = header(buffer).read(tree::read, tree.size());
-            boolean incomplete = header.missing() > 0 || header.missing() == 0 && header.isValid() && tree.size() < header.valueLength();
+            boolean incomplete = header.missing() > 0 || (header.missing() == 0 && header.isValid() && tree.size() < header.valueLength());
             if (!incomplete && !isValid(tree::read, tree.size())) {
                 throw Errors.err("a value of the type " + type.text() + " is damaged");
             }

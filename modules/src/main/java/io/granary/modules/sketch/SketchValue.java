@@ -202,7 +202,7 @@ public final class SketchValue {
     private long getAcrossLeaves(long position, int length) {
         long number = 0;
         for (int i = 0; i < length; i++) {
-            number |= (long) getByte(position + i) << Byte.SIZE * i;
+            number |= (long) getByte(position + i) << (Byte.SIZE * i);
         }
         return number;
     }
@@ -269,7 +269,7 @@ public final class SketchValue {
 
     private void setAcrossLeaves(long position, int length, long number) {
         for (int i = 0; i < length; i++) {
-            memory.set(BYTE, address(position + i), (byte) (number >>> Byte.SIZE * i));
+            memory.set(BYTE, address(position + i), (byte) (number >>> (Byte.SIZE * i)));
         }
     }
 

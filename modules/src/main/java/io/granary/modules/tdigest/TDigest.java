@@ -232,7 +232,7 @@ public final class TDigest extends Header {
 
     /** Returns the new place of the pivot. */
     private int partition(int low, int high) {
-        swap(low + high >>> 1, high);
+        swap((low + high) >>> 1, high);
         double pivot = mean(high);
         boolean spreads = high - low > SORTED_AS_IN_REDIS_MAX;
         int lower = low;

@@ -102,7 +102,7 @@ public final class VectorNameCommands {
     private static void requireBound(SlotCall call, int argument, String refusal) {
         boolean open = call.is(argument, "-") || call.is(argument, "+");
         if (!open && (call.request().length(argument) < 2
-                || !isIncluded(call.request(), argument) && first(call.request(), argument) != '(')) {
+                || (!isIncluded(call.request(), argument) && first(call.request(), argument) != '('))) {
             throw new CommandException(refusal);
         }
     }
@@ -126,7 +126,7 @@ public final class VectorNameCommands {
             return true;
         }
         int order = compare(call.request(), 3, graph, number);
-        return order < 0 || order == 0 && isIncluded(call.request(), 3);
+        return order < 0 || (order == 0 && isIncluded(call.request(), 3));
     }
 
     /** Compares the name of an element with the name in a bound. */

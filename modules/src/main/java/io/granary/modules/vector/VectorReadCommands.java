@@ -129,7 +129,7 @@ public final class VectorReadCommands {
 
     private static void links(SlotCall call) {
         boolean withScores = call.argc() == 4 && call.is(3, "WITHSCORES");
-        if (call.argc() > 4 || call.argc() == 4 && !withScores) {
+        if (call.argc() > 4 || (call.argc() == 4 && !withScores)) {
             throw Errors.wrongArity("VLINKS");
         }
         VectorGraph graph = VectorSetValue.read(call);

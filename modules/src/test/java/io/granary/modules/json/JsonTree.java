@@ -61,7 +61,7 @@ final class JsonTree {
         int size = random.nextInt(6);
         ObjectNode members = NODES.objectNode();
         ArrayNode elements = NODES.arrayNode();
-        for (int i = 0; i < size || depth == 0 && i < 3; i++) {
+        for (int i = 0; i < size || (depth == 0 && i < 3); i++) {
             if (object) {
                 members.set(name(), value(depth + 1));
             } else {
@@ -324,7 +324,7 @@ final class JsonTree {
         for (Place place : places) {
             JsonNode value = place.value(root);
             boolean isNumber = value.isNumber() && value.doubleValue() != 0;
-            if (isNumber || value.isContainerNode() && !value.isEmpty()) {
+            if (isNumber || (value.isContainerNode() && !value.isEmpty())) {
                 set(place, isNumber ? NODES.numberNode(0) : value.isArray() ? NODES.arrayNode() : NODES.objectNode());
                 cleared++;
             }

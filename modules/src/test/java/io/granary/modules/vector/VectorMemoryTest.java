@@ -87,7 +87,7 @@ class VectorMemoryTest {
             server.ask("VSETATTR v e1 {}");
             Heap heap = server.keyspace().store(0, 0).heap();
             List<Long> room = new ArrayList<>(IntStream.range(0, CHANGES / 2)
-                    .mapToObj(i -> heap.allocate(1L << 10 + i % ROOM_SIZES)).toList());
+                    .mapToObj(i -> heap.allocate(1L << (10 + i % ROOM_SIZES))).toList());
             List<Long> ballast = takeAll(heap);
             int refused = 0;
             for (int i = 0; i < CHANGES; i++) {

@@ -29,7 +29,7 @@ record CommandRights(boolean all, BitSet exceptions, Map<Integer, Set<String>> f
 
     boolean allow(Command<?> command, Request request) {
         return all != exceptions.get(command.index()) || command.is(CommandFlag.NO_AUTH)
-                || !firstArguments.isEmpty() && allowFirstArgument(command, request);
+                || (!firstArguments.isEmpty() && allowFirstArgument(command, request));
     }
 
     private boolean allowFirstArgument(Command<?> command, Request request) {

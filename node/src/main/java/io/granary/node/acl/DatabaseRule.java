@@ -52,7 +52,7 @@ final class DatabaseRule {
         // WATCH and scripts have keys, although they are no commands on data
         boolean usesSelected = !onlySelects && ((command.flagBits() & FOR_DATA) != 0 || command.keySpecs().any());
         boolean lacksAny = FOR_ALL.contains(name) && !IntStream.range(0, databases).allMatch(allowed::contains);
-        if (lacksAny || usesSelected && !allowed.contains(selected)) {
+        if (lacksAny || (usesSelected && !allowed.contains(selected))) {
             return request.count() == 0 ? name : request.toText(0);
         }
         return switch (name) {

@@ -68,7 +68,7 @@ final class KnownCommands {
             return false;
         }
         return ofOtherVersions || MODULE_CATEGORIES.contains(lower) || LOADING_MODULES.contains(lower)
-                || lower.indexOf('.') > 0 && lower.charAt(0) != '@';
+                || (lower.indexOf('.') > 0 && lower.charAt(0) != '@');
     }
 
     /** Whether a rule without its sign names a command or a category of this version. */

@@ -47,7 +47,7 @@ final class NamePattern {
     }
 
     private static long mask(int bytes) {
-        return bytes >= Long.BYTES ? -1L : (1L << Byte.SIZE * bytes) - 1;
+        return bytes >= Long.BYTES ? -1L : (1L << (Byte.SIZE * bytes)) - 1;
     }
 
     /** The first eight bytes of an argument, padded with zeros. They are read once, and rule out most patterns quickly. */
@@ -70,7 +70,7 @@ final class NamePattern {
         if (!fits || !hasPrefix(request.bytes(), request.offset(argument))) {
             return false;
         }
-        return rest != Rest.A_PATTERN || length <= Request.COPY_BYTES_MAX && matches(request.toBytes(argument));
+        return rest != Rest.A_PATTERN || (length <= Request.COPY_BYTES_MAX && matches(request.toBytes(argument)));
     }
 
     /** Whether the argument begins with the whole prefix. Its first eight bytes already match. */

@@ -7,7 +7,7 @@ final class RuleText {
 
     /** Whether a text contains blanks or zero bytes. They would make the output of ACL LIST ambiguous. */
     static boolean hasBlanks(String text) {
-        return text.chars().anyMatch(c -> c == ' ' || c >= '\t' && c <= '\r' || c == 0);
+        return text.chars().anyMatch(c -> c == ' ' || (c >= '\t' && c <= '\r') || c == 0);
     }
 
     /** ASCII letters in lower case; other bytes are no letters. */

@@ -321,7 +321,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     @Override
     public boolean asks(Request request) {
         boolean imports = request.count() > 1 && request.is(1, "SYNCSLOTS");
-        return request.is(0, "PING") || request.is(0, "REPLCONF") || request.is(0, "CLUSTER") && !imports
+        return request.is(0, "PING") || request.is(0, "REPLCONF") || (request.is(0, "CLUSTER") && !imports)
                 || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH");
     }
 

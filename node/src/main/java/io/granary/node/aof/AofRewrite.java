@@ -97,7 +97,9 @@ final class AofRewrite implements BaseFile.Outcome {
      */
     @Nullable ReplicationPoint cut() {
         Plan made = plan;
-        LogCopy begun = made == null || made.continues() && !state.complete() ? null : aof.continueIn(made.file(), null, made.continues());
+        LogCopy begun = made == null || (made.continues() && !state.complete())
+                ? null
+                : aof.continueIn(made.file(), null, made.continues());
         copy = begun;
         return begun == null ? null : begun.point();
     }

@@ -99,7 +99,7 @@ final class AofState {
 
     /** Whether the files contain all data, or all data up to {@link #end}. */
     synchronized boolean complete() {
-        return phase == Phase.ON || phase == Phase.ENDING && before == Phase.ON;
+        return phase == Phase.ON || (phase == Phase.ENDING && before == Phase.ON);
     }
 
     /**
@@ -132,7 +132,7 @@ final class AofState {
 
     /** Whether a write is safe on this node only when it is on disk. */
     synchronized boolean syncsEachWrite() {
-        return settings.sync() == AofSettings.Sync.ALWAYS && (phase == Phase.ON || phase == Phase.FIRST_BASE && owed != Owed.NOTHING);
+        return settings.sync() == AofSettings.Sync.ALWAYS && (phase == Phase.ON || (phase == Phase.FIRST_BASE && owed != Owed.NOTHING));
     }
 
     /** Why the file cannot be written, on one line; empty if it can. */

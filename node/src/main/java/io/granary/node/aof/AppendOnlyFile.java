@@ -287,8 +287,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     /** Whether {@link #tick} must not be late, because a rewrite is wanted or changes are not written yet. */
     public boolean isUrgent() {
         ActiveAof aof = active;
-        return schedule.requested() || state.phase() != Phase.OFF && state.phase() != Phase.ON
-                || state.enabled() != (aof != null) || aof != null && aof.writer().unwrittenBytes() > 0;
+        return schedule.requested() || (state.phase() != Phase.OFF && state.phase() != Phase.ON)
+                || state.enabled() != (aof != null) || (aof != null && aof.writer().unwrittenBytes() > 0);
     }
 
     private synchronized void look() {

@@ -90,7 +90,7 @@ final class FileSync implements AutoCloseable {
             throw broken;
         }
         Sync when = settings.sync();
-        boolean due = hurried || when == Sync.ALWAYS || when == Sync.EVERY_SECOND && !recent();
+        boolean due = hurried || when == Sync.ALWAYS || (when == Sync.EVERY_SECOND && !recent());
         if (due && !running && file.syncedOffset() != file.writtenOffset()) {
             running = true;
             lastNanos = clock.nanos();

@@ -134,7 +134,7 @@ final class IncrementFile {
         long written = writtenOffset;
         // the first lines of a file do not change the offset
         long length = bytes;
-        if (closed || written == syncedOffset && length == syncedBytes) {
+        if (closed || (written == syncedOffset && length == syncedBytes)) {
             return;
         }
         try {

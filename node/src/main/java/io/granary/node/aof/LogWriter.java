@@ -143,7 +143,7 @@ final class LogWriter implements AutoCloseable {
     /** Whether the writer still has to switch to the next file, or to give up the current one. */
     boolean turning() {
         LogCopy now = current;
-        return next != null || now != null && now.lost();
+        return next != null || (now != null && now.lost());
     }
 
     /** A new base file is complete. It contains all changes of the files before this copy, even those that are missing there. */
@@ -195,7 +195,7 @@ final class LogWriter implements AutoCloseable {
         hurried = true;
         try {
             while (!isDurable(wanted)) {
-                if (clock.nanos() - deadline >= 0 || current == null && next == null) {
+                if (clock.nanos() - deadline >= 0 || (current == null && next == null)) {
                     return false;
                 }
                 unpark();

@@ -47,7 +47,7 @@ final class LastRequests {
     /** Whether requests would run even without the client: they wait only for other clients, or for the replies to earlier ones. */
     boolean needNoClient() {
         Suspension suspension = session.suspension();
-        return suspension.givesWay() || suspension.withholds() && suspension.blocked() == null && !session.input().isEmpty();
+        return suspension.givesWay() || (suspension.withholds() && suspension.blocked() == null && !session.input().isEmpty());
     }
 
     /** Whether the client has sent no request that waits, and has taken all replies. */

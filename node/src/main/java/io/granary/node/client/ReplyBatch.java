@@ -145,7 +145,7 @@ public final class ReplyBatch {
 
     /** Whether the lease was valid after the requests had arrived. Writes do not run otherwise. */
     boolean hadLease() {
-        return writes || confirms && (leased || gate.holdsLease(term));
+        return writes || (confirms && (leased || gate.holdsLease(term)));
     }
 
     /** Whether the requests have certainly changed nothing. */

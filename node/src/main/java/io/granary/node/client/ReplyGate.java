@@ -152,7 +152,7 @@ public final class ReplyGate {
         if (leased == WriteLease.Verdict.REFUSE) {
             return new Verdict.Refuse(lease.refusal());
         }
-        if (safe || lease.isKept(term) && (isInFile(offset) || lease.isReplaced(term))) {
+        if (safe || (lease.isKept(term) && (isInFile(offset) || lease.isReplaced(term)))) {
             return leased == WriteLease.Verdict.SEND ? new Verdict.Send() : new Verdict.Wait();
         }
         String reason = outlastTimeouts ? null : reason(offset);

@@ -124,7 +124,7 @@ final class SessionOutput {
     boolean isRead() {
         long before = seenBytes;
         seenBytes = waitingBytes();
-        return seenBytes < before || before == 0 && seenBytes > 0;
+        return seenBytes < before || (before == 0 && seenBytes > 0);
     }
 
     /** Whether so many waiting bytes exceed the hard limit, or have exceeded the soft limit for too long. */

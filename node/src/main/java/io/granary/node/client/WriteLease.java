@@ -173,7 +173,7 @@ public final class WriteLease {
 
     private synchronized boolean suspend(ClientSession session, boolean read) {
         long now = clock.nanos();
-        if (holds(now) || read && !leads) {
+        if (holds(now) || (read && !leads)) {
             return false;
         }
         if (waiting.isEmpty()) {

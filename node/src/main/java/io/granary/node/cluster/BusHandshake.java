@@ -109,7 +109,7 @@ final class BusHandshake {
             prove(common);
         }
         boolean optionalThere = peerHello.get(HELLO_BYTES - 1) == 1;
-        return !common.isEmpty() || own.optional() && optionalThere ? new Admitted(Objects.requireNonNull(peer), common)
+        return !common.isEmpty() || (own.optional() && optionalThere) ? new Admitted(Objects.requireNonNull(peer), common)
                 : new Refused(own.secrets().isEmpty() ? BusGuard.DEMANDED : optionalThere ? "it lacks the secret of this node"
                 : "it has another secret");
     }

@@ -123,7 +123,7 @@ public final class ClusterProblems implements ProblemSource {
         } else if (view.ok() && lease.leads() && (hindrances.contested() || lease.isMissed())) {
             // the contest ends when the other nodes of the shard say that they have not won
             Stream<NodeView> awaited = view.nodes().stream().filter(node -> isSilent(node)
-                    && (voters.ids().contains(node.id()) || hindrances.contested() && node.shard().equals(view.myself().shard())));
+                    && (voters.ids().contains(node.id()) || (hindrances.contested() && node.shard().equals(view.myself().shard()))));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
                     "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
                             : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));

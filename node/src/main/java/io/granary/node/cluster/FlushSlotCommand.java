@@ -54,7 +54,7 @@ final class FlushSlotCommand {
     private void run(SlotCall call) {
         int slot = ClusterSlotsCommands.slot(call.request(), 2);
         boolean lazily = call.argc() == 4 && call.is(3, "ASYNC");
-        if (call.argc() > 4 || call.argc() == 4 && !lazily && !call.is(3, "SYNC")) {
+        if (call.argc() > 4 || (call.argc() == 4 && !lazily && !call.is(3, "SYNC"))) {
             throw Errors.SYNTAX;
         }
         requireHere(call, slot);

@@ -59,7 +59,7 @@ final class LinkMessages {
         long unflushedFrom = bytes;
         while (!waiting.isEmpty() && channel.isWritable()) {
             ByteBuf next = waiting.element();
-            if (begun || inPieces && next.readableBytes() > MessagePiece.CONTENT_BYTES_MAX) {
+            if (begun || (inPieces && next.readableBytes() > MessagePiece.CONTENT_BYTES_MAX)) {
                 writePiece(next, channel);
             } else {
                 bytes -= next.readableBytes() + OVERHEAD_BYTES;

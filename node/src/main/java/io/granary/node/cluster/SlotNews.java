@@ -40,7 +40,7 @@ final class SlotNews {
     /** A replica that is not connected finds the request in the backlog, before the keys of the slot. */
     boolean hasReaders() {
         ClusterView view = services.view();
-        return services.replicas().understandSlots() || services.replicas().areAbsent() && !view.replicasOf(view.myself().id()).isEmpty();
+        return services.replicas().understandSlots() || (services.replicas().areAbsent() && !view.replicasOf(view.myself().id()).isEmpty());
     }
 
     /** Tells a change before it is made. Returns false while a replica takes over. Otherwise {@link #end} must follow. */

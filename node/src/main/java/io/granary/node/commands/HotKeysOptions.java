@@ -50,7 +50,7 @@ final class HotKeysOptions {
             throw Errors.err("METRICS count does not match number of metric types provided");
         }
         for (int i = FIRST_METRIC; i < FIRST_METRIC + count; i++) {
-            if (time && call.is(i, "CPU") || bytes && call.is(i, "NET")) {
+            if ((time && call.is(i, "CPU")) || (bytes && call.is(i, "NET"))) {
                 throw Errors.err("METRICS " + (call.is(i, "CPU") ? "CPU" : "NET") + " defined more than once!");
             }
             time |= call.is(i, "CPU");

@@ -171,7 +171,7 @@ public final class TransactionCommands {
         Keyspace keyspace = call.keyspace();
         BitSet stripes = new BitSet(keyspace.stripes());
         if (call.caller().standalone() && (transaction.queue().flags() & FOR_WHOLE_NODE) != FOR_WHOLE_NODE) {
-            stripes.set(keyspace.numbers().homeSlot(call.database()) & keyspace.stripes() - 1);
+            stripes.set(keyspace.numbers().homeSlot(call.database()) & (keyspace.stripes() - 1));
             return stripes;
         }
         if ((transaction.queue().flags() & CommandFlag.WHOLE_KEYSPACE.bit()) != 0 || !keyspace.clustered()) {
@@ -183,11 +183,11 @@ public final class TransactionCommands {
             watcher.addStripes(stripes);
         }
         if (call.argc() > 1) {
-            ExecConditions.keys(call.request(), (key, _) -> stripes.set(ExecConditions.slot(call, key) & keyspace.stripes() - 1));
+            ExecConditions.keys(call.request(), (key, _) -> stripes.set(ExecConditions.slot(call, key) & (keyspace.stripes() - 1)));
         }
         // All keys that are named lie in one slot: EXEC is refused otherwise.
         if (transaction.queue().slot() >= 0) {
-            stripes.set(transaction.queue().slot() & keyspace.stripes() - 1);
+            stripes.set(transaction.queue().slot() & (keyspace.stripes() - 1));
         }
         return stripes;
     }

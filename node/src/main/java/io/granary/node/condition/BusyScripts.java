@@ -41,7 +41,7 @@ public final class BusyScripts {
      */
     public @Nullable CommandException refusal(int slot) {
         List<BusyScript> now = scripts;
-        if (now.isEmpty() || keyspace.clustered() && (slot < 0 || !keyspace.lock(slot).isHeldLong())) {
+        if (now.isEmpty() || (keyspace.clustered() && (slot < 0 || !keyspace.lock(slot).isHeldLong()))) {
             return null;
         }
         return now.getFirst().refusal();

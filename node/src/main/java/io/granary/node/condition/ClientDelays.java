@@ -106,7 +106,7 @@ public final class ClientDelays {
         if (!pause.isAs(before)) {
             changed.run();
         }
-        if (pause == Pause.NONE || before.all() && !pause.all()) {
+        if (pause == Pause.NONE || (before.all() && !pause.all())) {
             wakeAll();
         }
     }
@@ -216,7 +216,7 @@ public final class ClientDelays {
 
     /** Suspends the client if a pause or a wait for replicas applies to its command. Returns false if the command may run. */
     public synchronized boolean suspends(ClientSession session, boolean writes) {
-        boolean waits = pause.all() || writes && (paused() || waitsForReplicas());
+        boolean waits = pause.all() || (writes && (paused() || waitsForReplicas()));
         if (!waits || session.follower() != null) {
             return false;
         }

@@ -224,13 +224,13 @@ public final class KeyRemover implements AutoCloseable {
             onlyBlessed = false;
             searchBlocked = false;
             evictionBlocked = false;
-            boolean room = nowMs != searchedMs && removeExpired(false)
+            boolean room = (nowMs != searchedMs && removeExpired(false))
                     || searchThoroughly(thoroughHelped ? SEARCH_PAUSE_MS : LONG_SEARCH_PAUSE_MS)
                     || (number == MemoryGroups.ANY && groups.active() ? evictFromLargest() : evict(excess))
                     || searchThoroughly(thoroughHelped ? 0 : SEARCH_PAUSE_MS);
             stalled |= (room ? evictionBlocked : searchBlocked) && excess.getAsLong() > limitBytes() / BLOCKED_DIVISOR;
             guard.afterRemovals();
-            return room || onlyBlessed && toleratesBlessed();
+            return room || (onlyBlessed && toleratesBlessed());
         }
 
         /** As {@link #removeExpired}, if the last thorough search is at least so long ago. */

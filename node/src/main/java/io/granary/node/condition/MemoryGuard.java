@@ -271,7 +271,7 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether writes are refused, whatever the policy says. */
     boolean refusesWithoutEviction() {
-        return ceiling.staysClosed() || limit.value() == 0 && freeBelowBoth() < 0;
+        return ceiling.staysClosed() || (limit.value() == 0 && freeBelowBoth() < 0);
     }
 
     /** Whether writes should wait, because the node is full and its buffers are about to give way. */
@@ -340,8 +340,8 @@ public final class MemoryGuard implements AutoCloseable {
         }
         long free = freeBelowBoth();
         boolean refuses = refusesWithoutEviction()
-                || free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
-        if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
+                || (free < 0 && !toleratesCopy() && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted()));
+        if (refuses || (free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing())) {
             String state = refuses ? "refuses writes, because its memory is full"
                     : "will soon refuse writes, because its memory is nearly full";
             String size = most == effectiveLimit() && !ceiling.isClosed() ? HumanBytes.of(most)
@@ -353,8 +353,8 @@ public final class MemoryGuard implements AutoCloseable {
 
     private boolean evictsNothing() {
         return limit.value() == 0 || importMode.value() || policy() == EvictionPolicy.NOEVICTION
-                || policy().onlyVolatile()
-                        && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0);
+                || (policy().onlyVolatile()
+                        && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0));
     }
 
     private boolean isExhausted() {

@@ -320,7 +320,7 @@ public final class NodeCondition {
      * would not wait for a pause or a hold.
      */
     public boolean servesBlocked() {
-        return !bars || replica || followed != null && !readOnly && !paused() && !delays.holdsAny();
+        return !bars || replica || (followed != null && !readOnly && !paused() && !delays.holdsAny());
     }
 
     // ---- the role ----
@@ -362,7 +362,7 @@ public final class NodeCondition {
 
     /** Whether commands on data are refused because the link to the primary is down and the data is stale or missing. */
     public boolean stale() {
-        return stale || emptied && !loading;
+        return stale || (emptied && !loading);
     }
 
     public synchronized void stale(boolean on) {

@@ -142,7 +142,7 @@ public final class ProcessProblems implements ProblemSource {
 
     private void pauses(ProblemReport report) {
         ClientDelays delays = condition.delays();
-        Effect effect = delays.pausesAll() || condition.linearizable() && condition.handsOver() ? Effect.NO_SERVICE : Effect.NO_WRITES;
+        Effect effect = delays.pausesAll() || (condition.linearizable() && condition.handsOver()) ? Effect.NO_SERVICE : Effect.NO_WRITES;
         String delayed = effect == Effect.NO_SERVICE ? "delays all commands" : "delays writes";
         if (delays.paused(PausePurpose.OPERATOR)) {
             report.addForOwnSlots(Problem.of(ProblemCode.PAUSED, effect, delayed + ", because a client has sent CLIENT PAUSE")

@@ -39,7 +39,7 @@ final class ListedEntries {
 
     /** Whether a value has no entry, which removes all. */
     static boolean isEmpty(List<String> words) {
-        return words.isEmpty() || words.size() == 1 && words.getFirst().isEmpty();
+        return words.isEmpty() || (words.size() == 1 && words.getFirst().isEmpty());
     }
 
     /** Divides the words at the semicolons. */

@@ -95,7 +95,7 @@ public final class ConfirmedReads {
 
     /** Whether the replies to writes, or those to reads, wait until what they show is confirmed. */
     public boolean applies(boolean write) {
-        return write && condition.writeQuorum() || condition.linearizable();
+        return (write && condition.writeQuorum()) || condition.linearizable();
     }
 
     /** Whether a command would see changes that are not in the log yet, as DBSIZE does. A linearizable read takes all locks for it. */

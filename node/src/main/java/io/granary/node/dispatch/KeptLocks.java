@@ -85,7 +85,7 @@ final class KeptLocks implements AutoCloseable {
     void leave(StripeLock lock, Unit unit) {
         boolean again = count > 0 && lock == locks[count - 1];
         running = false;
-        if (caller == null || !gathered && !onlyOne) {
+        if (caller == null || (!gathered && !onlyOne)) {
             if (!again) {
                 lock.unlock();
             }
@@ -116,7 +116,7 @@ final class KeptLocks implements AutoCloseable {
     /** Whether the time of a command hardly depends on the data. */
     private static boolean isShort(Command<?> command) {
         return (command.flagBits() & DATA) != 0 && !command.is(CommandFlag.BLOCKING)
-                && (command.is(CommandFlag.FAST) || command.group() == Group.STRING && command.firstKey() == command.lastKey());
+                && (command.is(CommandFlag.FAST) || (command.group() == Group.STRING && command.firstKey() == command.lastKey()));
     }
 
     /** Keeps the changes of a unit for the log. Returns false if they have to be appended there at once. */

@@ -35,7 +35,7 @@ final class LimitedCollections {
                 return;
             }
             boolean atHead = PUSH_AT_TAIL.contains(command.name())
-                    || PUSH_WHERE_TOLD.contains(command.name()) && request.is(TOLD, "RIGHT");
+                    || (PUSH_WHERE_TOLD.contains(command.name()) && request.is(TOLD, "RIGHT"));
             remove(commands, type, changed, length, surplus, atHead);
             record = store.find(changed.key());
         }

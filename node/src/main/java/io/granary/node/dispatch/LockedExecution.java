@@ -258,6 +258,6 @@ final class LockedExecution {
     private boolean changing(Unit unit) {
         Transaction transaction = call.caller().transaction();
         return unit.isTransaction() || call.isOfWokenClient() || !call.effects().isEmpty()
-                || transaction.running() && (transaction.queue().flags() & CommandFlag.WRITE.bit()) != 0;
+                || (transaction.running() && (transaction.queue().flags() & CommandFlag.WRITE.bit()) != 0);
     }
 }

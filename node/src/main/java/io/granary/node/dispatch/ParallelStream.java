@@ -188,7 +188,7 @@ public final class ParallelStream implements AppliedStream {
             int stripe = index.slot(i) & mask;
             stripes.set(stripe);
             keyspace.stripe(stripe).prefetch();
-            bounds[stripe & PARTS - 1]++;
+            bounds[stripe & (PARTS - 1)]++;
         }
         int parts = 0;
         for (int part = 0, sum = 0; part <= PARTS; part++) {
@@ -199,7 +199,7 @@ public final class ParallelStream implements AppliedStream {
             bounds[part] = sum;
         }
         for (int i = end - 1; i >= first; i--) {
-            order[--bounds[index.slot(i) & mask & PARTS - 1]] = i;
+            order[--bounds[index.slot(i) & mask & (PARTS - 1)]] = i;
         }
         return parts;
     }

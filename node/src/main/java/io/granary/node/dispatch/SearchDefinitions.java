@@ -28,7 +28,7 @@ public final class SearchDefinitions {
     public static boolean contain(Request request) {
         String name = name(request);
         return ADDING.contains(name) || REMOVING.contains(name)
-                || DROPPING.contains(name) && request.count() > 2 && request.is(2, WITHOUT_KEYS);
+                || (DROPPING.contains(name) && request.count() > 2 && request.is(2, WITHOUT_KEYS));
     }
 
     /** The definition that is lost if the request is left out, for the log, or an empty text. */

@@ -78,7 +78,7 @@ final class SlotWrites {
         while (next < count && classes[next] >= 0 && classes[next] == classes[first + 1]) {
             next++;
         }
-        return next == count || classes[next] == EXEC && next > first + 1 ? next + 1 : first;
+        return next == count || (classes[next] == EXEC && next > first + 1) ? next + 1 : first;
     }
 
     /** The slot of the usual unit that begins with a request. */

@@ -88,7 +88,7 @@ public final class Unit {
                     writes[0] |= (queued.flagBits() & Admission.WRITES) != 0 && !scripts.declaresNoWrites(queued, arguments));
         }
         if (!writes[0]) {
-            flags = flags & ~Admission.WRITES | CommandFlag.READONLY.bit();
+            flags = (flags & ~Admission.WRITES) | CommandFlag.READONLY.bit();
         }
     }
 

@@ -110,7 +110,7 @@ public final class PrimarySpread implements AutoCloseable {
     }
 
     private boolean hasWork() {
-        return !choices.avoided().isEmpty() || decides(cluster.view()) && member.waitMs() == 0;
+        return !choices.avoided().isEmpty() || (decides(cluster.view()) && member.waitMs() == 0);
     }
 
     private static boolean decides(ClusterView view) {

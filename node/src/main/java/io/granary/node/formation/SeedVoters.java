@@ -40,7 +40,7 @@ final class SeedVoters {
         // while an update brings the directive to one seed after the other, each must become ready
         boolean first = list.version() == 0 && seeds.stream().allMatch(seed -> seed.plan().equals(settings.text()));
         boolean shrunk = list.isNamed() && list.voters().size() < settings.voters();
-        if (!first && (list.names(me) || lost.isEmpty() && !shrunk)) {
+        if (!first && (list.names(me) || (lost.isEmpty() && !shrunk))) {
             return Optional.empty();
         }
         List<NodeId> ids = seeds.stream().map(seed -> new NodeId(seed.self().id())).distinct().toList();

@@ -61,7 +61,7 @@ final class SpreadMember {
     boolean isEnabled() {
         return configuration.flag("cluster-spread-primaries").value()
                 && (Promise.of(configuration.choice(Promise.DIRECTIVE).value()).filter(Promise::isLinearizable).isPresent()
-                        || !configuration.text(Machines.DIRECTIVE).isEmpty() && !configuration.text("cluster-seed-nodes").isEmpty());
+                        || (!configuration.text(Machines.DIRECTIVE).isEmpty() && !configuration.text("cluster-seed-nodes").isEmpty()));
     }
 
     /** Checks whether a node has changed its role, its place or its health. Returns the number of such changes so far. */
@@ -115,7 +115,7 @@ final class SpreadMember {
         NodeView me = cluster.view().myself();
         String preferred = configuration.text("cluster-preferred-zone").value();
         boolean ordered = me.isPrimary() ? choices.isChosen()
-                : ReplicaFitness.objection(me) != Objection.NONE || !preferred.isEmpty() && !preferred.equals(me.zone());
+                : ReplicaFitness.objection(me) != Objection.NONE || (!preferred.isEmpty() && !preferred.equals(me.zone()));
         return ordered || !isEnabled() || isLeaving() || !own.fitForFailover().getAsBoolean();
     }
 

@@ -261,7 +261,7 @@ final class KeyMigration {
                 if (expiryMs >= 0) {
                     ttlMs = Math.max(0, expiryMs - services.clock().unixMs());
                 }
-                if (record == SlotStore.NONE || expiryMs >= 0 && ttlMs == 0) {
+                if (record == SlotStore.NONE || (expiryMs >= 0 && ttlMs == 0)) {
                     return 0;
                 }
                 if (ValueCheck.marksDamage(DataTypes.KINDS.of(store, record), store, record)) {

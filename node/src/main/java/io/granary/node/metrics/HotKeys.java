@@ -120,7 +120,7 @@ public final class HotKeys {
 
     /** Adds the share of a key in a call. The key has at most {@link #KEY_BYTES_MAX} bytes. */
     public void add(byte[] key, long nanos, long netBytes) {
-        int part = (Arrays.hashCode(key) * 0x9E3779B9) >>> Integer.SIZE - PART_BITS;
+        int part = (Arrays.hashCode(key) * 0x9E3779B9) >>> (Integer.SIZE - PART_BITS);
         if (byTime != null) {
             byTime.add(key, part, nanos);
         }

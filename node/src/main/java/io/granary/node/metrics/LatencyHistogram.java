@@ -45,7 +45,7 @@ public final class LatencyHistogram {
     }
 
     private static int index(long nanos) {
-        int widthBits = Long.numberOfLeadingZeros(EXACT - 1) - Long.numberOfLeadingZeros(nanos | EXACT - 1);
+        int widthBits = Long.numberOfLeadingZeros(EXACT - 1) - Long.numberOfLeadingZeros(nanos | (EXACT - 1));
         return (widthBits << STEP_BITS) + (int) (nanos >>> widthBits);
     }
 

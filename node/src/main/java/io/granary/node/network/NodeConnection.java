@@ -185,7 +185,7 @@ public final class NodeConnection implements AutoCloseable {
 
     /** Whether the other node has not closed the connection yet. */
     public boolean isOpen() {
-        return replies.end == null && (!connecting.isDone() || connecting.isSuccess() && channel.isActive());
+        return replies.end == null && (!connecting.isDone() || (connecting.isSuccess() && channel.isActive()));
     }
 
     private void requireOpen() throws IOException {

@@ -68,7 +68,7 @@ public final class NodeConnector {
 
     /** Whether connections to a node are encrypted: as {@code tls-replication} says, or because the node has no port for plain text. */
     private boolean secures(NodeView node) {
-        return tls.forReplication() || node.port() == 0 && tls.certificates() != null;
+        return tls.forReplication() || (node.port() == 0 && tls.certificates() != null);
     }
 
     /** Starts to connect. The handler receives the bytes of the connection and its end. */

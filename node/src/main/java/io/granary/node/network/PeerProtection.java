@@ -85,7 +85,7 @@ public final class PeerProtection {
         int second = bytes[1] & 0xFF;
         if (address instanceof Inet4Address) {
             // shared by carriers and private overlays (RFC 6598), for benchmarks (RFC 2544), reserved
-            return !(first == 100 && second >= 64 && second < 128 || first == 198 && (second & 0xFE) == 18 || first >= 240);
+            return !((first == 100 && second >= 64 && second < 128) || (first == 198 && (second & 0xFE) == 18) || first >= 240);
         }
         // unique local addresses (RFC 4193)
         return (first & 0xFE) != 0xFC;

@@ -94,7 +94,7 @@ final class PeriodicTasks {
         try {
             for (Task task : tasks) {
                 // after a rest another one may follow, so no task waits for its time
-                if (turns - task.last >= task.period || step > 1 && task.period <= TURNS_OF_REST) {
+                if (turns - task.last >= task.period || (step > 1 && task.period <= TURNS_OF_REST)) {
                     task.last = turns;
                     runner.accept(task.work);
                 }

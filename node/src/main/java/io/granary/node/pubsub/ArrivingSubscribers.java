@@ -67,7 +67,7 @@ final class ArrivingSubscribers {
         if (publisher.replyMode() != ReplyMode.ON) {
             return false;
         }
-        if (nowMs - latestMs > EXPECTED_MS || message.isShared() || inVain >= IN_VAIN_MAX && nowMs - waitedInVainMs < REST_MS) {
+        if (nowMs - latestMs > EXPECTED_MS || message.isShared() || (inVain >= IN_VAIN_MAX && nowMs - waitedInVainMs < REST_MS)) {
             return false;
         }
         if (message.channel().equals(emptyChannel) && nowMs - waitedInVainMs <= AGAIN_MS) {

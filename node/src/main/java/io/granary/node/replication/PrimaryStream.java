@@ -129,7 +129,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
      */
     boolean hasNewsOfDisk() {
         long told = toldOnDisk;
-        return told < askedOffset && (owner.offsetOnDisk() > told || toldAlways && !owner.syncsEachWrite());
+        return told < askedOffset && (owner.offsetOnDisk() > told || (toldAlways && !owner.syncsEachWrite()));
     }
 
     @Override

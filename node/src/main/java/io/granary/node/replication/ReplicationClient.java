@@ -257,7 +257,7 @@ final class ReplicationClient implements LinkOwner {
             case FAULT, NEEDS_FULL_SYNC -> {
                 long offset = replication.offset();
                 // the stream has failed at the same offset twice, or has no room: a full sync may succeed where the stream cannot
-                needsAll |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || wasUp && (offset == faultOffset || isFull());
+                needsAll |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || isFull()));
                 faultOffset = offset;
                 long afterFaultMs = Math.min(AFTER_FAULT_MS_MAX, AFTER_FAULT_MS << Math.min(faults++, 10));
                 if (!wasUp) {

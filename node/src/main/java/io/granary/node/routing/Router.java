@@ -161,7 +161,7 @@ public final class Router {
             }
         } else if (view.importingFrom(slot) != null && terms.asking()) {
             KeyCensus census = census(keys);
-            return census.crosses() || census.several() && census.missing() > 0 ? new Route.TryAgain() : new Route.Here(slot);
+            return census.crosses() || (census.several() && census.missing() > 0) ? new Route.TryAgain() : new Route.Here(slot);
         }
         boolean replicated = terms.readOnlyClient() && !terms.write() && owner.id().equals(view.myself().primary());
         return mine || replicated ? new Route.Here(slot) : new Route.Moved(slot, owner);

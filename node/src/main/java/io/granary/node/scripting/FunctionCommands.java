@@ -172,7 +172,7 @@ public final class FunctionCommands {
             throw Errors.err("Function not found");
         }
         // another client may have replaced the function since the request was admitted
-        boolean onlyReads = readOnly || call.caller() instanceof ClientSession client && !client.scriptsMayWrite();
+        boolean onlyReads = readOnly || (call.caller() instanceof ClientSession client && !client.scriptsMayWrite());
         runners.computeIfAbsent(contexts.of(call), context -> new FunctionRunner(context, functions))
                 .run(call, function, ScriptCommands.FIRST_KEY, keys(call), onlyReads);
     }
@@ -222,7 +222,7 @@ public final class FunctionCommands {
     /** Whether this node may already have the library that a request adds. */
     private boolean mayHave(NodeCall call, String name, LuaString code) {
         FunctionLibrary present = functions.current().find(name);
-        return present != null && (call.caller().trusted() || changes.isFromOthers(name) && present.code().equals(code));
+        return present != null && (call.caller().trusted() || (changes.isFromOthers(name) && present.code().equals(code)));
     }
 
     private void delete(NodeCall call) {

@@ -212,7 +212,7 @@ final class RedisTable {
     }
 
     private void makeRoom(long bytes) {
-        if (bytes > arguments.byteSize() || arguments.byteSize() > KEPT_BYTES_MAX && bytes < FIRST_BYTES) {
+        if (bytes > arguments.byteSize() || (arguments.byteSize() > KEPT_BYTES_MAX && bytes < FIRST_BYTES)) {
             arena.close();
             arena = Arena.ofConfined();
             arguments = arena.allocate(Math.max(FIRST_BYTES, bytes));

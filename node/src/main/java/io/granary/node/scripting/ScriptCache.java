@@ -139,7 +139,7 @@ public final class ScriptCache {
 
     /** Whether there is a script with this name, which any client may have made up. */
     synchronized boolean knows(String name) {
-        return evaluated.scripts.containsKey(name) || ScriptCommands.isSha1(name) && loaded.contains(name);
+        return evaluated.scripts.containsKey(name) || (ScriptCommands.isSha1(name) && loaded.contains(name));
     }
 
     synchronized void clear() {

@@ -318,7 +318,7 @@ final class ScriptCalls {
     /** The view that decides on a slot whose lock is held. A further slot may have been handed over before the script had its lock. */
     private ClusterView viewFor(int found) {
         ClusterView latest = services.view();
-        return view != null && (found == slot || hasAllKeys(view, found) && hasAllKeys(latest, found)) ? view : latest;
+        return view != null && (found == slot || (hasAllKeys(view, found) && hasAllKeys(latest, found))) ? view : latest;
     }
 
     private static boolean hasAllKeys(ClusterView cluster, int ofSlot) {

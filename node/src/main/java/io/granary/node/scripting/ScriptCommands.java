@@ -187,7 +187,7 @@ public final class ScriptCommands {
 
     /** Whether a name in small letters has the form of a SHA1. */
     static boolean isSha1(String name) {
-        return name.length() == SHA1_DIGITS && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
+        return name.length() == SHA1_DIGITS && name.chars().allMatch(c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'));
     }
 
     /** The script that a request would run. Null if the node does not know it yet, or if the request calls a function. */
@@ -254,7 +254,7 @@ public final class ScriptCommands {
     }
 
     private void flush(NodeCall call) {
-        if (call.argc() > 3 || call.argc() == 3 && !call.is(2, "SYNC") && !call.is(2, "ASYNC")) {
+        if (call.argc() > 3 || (call.argc() == 3 && !call.is(2, "SYNC") && !call.is(2, "ASYNC"))) {
             throw Errors.err("SCRIPT FLUSH only support SYNC|ASYNC option");
         }
         cache.clear();

@@ -53,7 +53,7 @@ final class ScriptLanes implements SuspendableScripts {
         }
         boolean[] any = {false};
         session.transaction().queue().forEach(main.services().table(), queued,
-                (command, request) -> any[0] = any[0] || command.is(CommandFlag.RUNS_SCRIPT) && mayLeaveSlot(command, request));
+                (command, request) -> any[0] = any[0] || (command.is(CommandFlag.RUNS_SCRIPT) && mayLeaveSlot(command, request)));
         queued.trim();
         return any[0];
     }

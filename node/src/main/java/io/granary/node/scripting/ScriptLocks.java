@@ -62,7 +62,7 @@ final class ScriptLocks {
         StripeLock lock = keyspace.lock(slot);
         if (!lock.heldByCurrentThread()) {
             if (!lock.tryLock()) {
-                await(slot & keyspace.stripes() - 1, mustFinish, watch);
+                await(slot & (keyspace.stripes() - 1), mustFinish, watch);
             }
             taken.push(lock);
         }

@@ -100,7 +100,7 @@ final class ScriptTexts {
         long at = getInt(wanted, 0) & (entries - 1);
         while (getInt(index, at * ENTRY_BYTES + LENGTH) != 0
                 && MemorySegment.mismatch(index, at * ENTRY_BYTES, at * ENTRY_BYTES + SHA1_BYTES, wanted, 0, SHA1_BYTES) >= 0) {
-            at = at + 1 & (entries - 1);
+            at = (at + 1) & (entries - 1);
         }
         return at * ENTRY_BYTES;
     }

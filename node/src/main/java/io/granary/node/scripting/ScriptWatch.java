@@ -134,7 +134,7 @@ final class ScriptWatch implements Runnable {
 
     private void endIfTooLong(NodeCall running, long ranMs) {
         boolean wrote = calls.wrote();
-        if (running.caller().trusted() || wrote && ranMs < busyThresholdMs.value() * THRESHOLDS_FOR_WRITERS) {
+        if (running.caller().trusted() || (wrote && ranMs < busyThresholdMs.value() * THRESHOLDS_FOR_WRITERS)) {
             return;
         }
         throw new LuaTermination("Script ended after " + ranMs + " milliseconds: no other client can be served meanwhile, since the"

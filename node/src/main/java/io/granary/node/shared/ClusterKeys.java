@@ -142,7 +142,7 @@ final class ClusterKeys {
     /** The part of a document that a node needs to prove that it knows the present passwords. */
     SharedDocument passwords(SharedDocument document) {
         List<String> names = List.of(Users.DEFAULT, Login.of(configuration).name());
-        return document.only(entry -> entry.kind().equals(SharedKind.USER.word()) && names.contains(entry.name())
-                || entry.kind().equals(SharedKind.SETTING.word()) && LOGIN_SETTINGS.contains(entry.name()));
+        return document.only(entry -> (entry.kind().equals(SharedKind.USER.word()) && names.contains(entry.name()))
+                || (entry.kind().equals(SharedKind.SETTING.word()) && LOGIN_SETTINGS.contains(entry.name())));
     }
 }

@@ -42,8 +42,8 @@ final class Forming {
             silentSinceNanos = clock.nanos();
         }
         silent = stillSilent;
-        if (standing == Standing.SAME || standing == Standing.UNKNOWN && state.isAlone()
-                || silent && clock.nanos() - silentSinceNanos >= SILENCE_NANOS) {
+        if (standing == Standing.SAME || (standing == Standing.UNKNOWN && state.isAlone())
+                || (silent && clock.nanos() - silentSinceNanos >= SILENCE_NANOS)) {
             state.agreed(document, isComplete(now));
         }
     }

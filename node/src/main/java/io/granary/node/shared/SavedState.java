@@ -66,8 +66,8 @@ public final class SavedState {
             return false;
         }
         return SAVED.stream().anyMatch(kind -> kind.word().equals(entry.kind()))
-                || entry.kind().equals(SharedKind.SETTING.word()) && !ClusterKeys.LOGIN_SETTINGS.contains(entry.name())
-                && !NOT_SAVED.contains(entry.name());
+                || (entry.kind().equals(SharedKind.SETTING.word()) && !ClusterKeys.LOGIN_SETTINGS.contains(entry.name())
+                && !NOT_SAVED.contains(entry.name()));
     }
 
     /** The file for a backup. */

@@ -249,7 +249,7 @@ final class SharedNodes {
             NodeView node = cluster.view().node(id);
             String theirs = versions.getOrDefault(id, "");
             return node == null || node.is(NodeFlag.FAIL)
-                    || !theirs.isEmpty() && (known.contains(theirs) || theirs.equals(sharing.document().version()));
+                    || (!theirs.isEmpty() && (known.contains(theirs) || theirs.equals(sharing.document().version())));
         });
         return !ahead.isEmpty();
     }

@@ -109,7 +109,8 @@ public final class Sharing {
     }
 
     boolean shares(SharedKind kind) {
-        return clustered && (kind.isAlwaysShared() || !parts.isEmpty() && Arrays.asList(parts.raw().split(" ")).contains(kind.directive()));
+        return clustered
+                && (kind.isAlwaysShared() || (!parts.isEmpty() && Arrays.asList(parts.raw().split(" ")).contains(kind.directive())));
     }
 
     /** The value of {@code cluster-promise} with which the node has started. */

@@ -106,7 +106,7 @@ final class GrantPoller {
     /** @param claimed whether the target has answered yes. The grant is over then, even if its end could not be saved yet */
     private void settled(MigrationJob job, boolean claimed) {
         NodeView owner = steps.owner(job.slots());
-        boolean moved = claimed || owner != null && owner.id().equals(job.plan().target());
+        boolean moved = claimed || (owner != null && owner.id().equals(job.plan().target()));
         end(job, moved ? JobState.SUCCESS : JobState.FAILED, moved ? "" : "Slots are no longer owned by myself");
     }
 

@@ -177,7 +177,7 @@ final class HandOverSteps {
     @Nullable NodeView leader(NodeId member) {
         ClusterView view = view();
         NodeView node = view.node(member);
-        if (node == null || node.isPrimary() && !node.is(NodeFlag.FAIL)) {
+        if (node == null || (node.isPrimary() && !node.is(NodeFlag.FAIL))) {
             return node;
         }
         String shard = node.shard();

@@ -44,7 +44,7 @@ record LastUse(EvictionPolicy policy, MemoryGroups groups, int decayMinutes, lon
         if (ofKey.countsFrequency()) {
             return AccessClock.lfu(nowMs, number < 0 ? AccessClock.LFU_INITIAL : Math.min(255, number));
         }
-        int seconds = Math.max(0, number) & (1 << IDLE_BITS) - 1;
+        int seconds = Math.max(0, number) & ((1 << IDLE_BITS) - 1);
         return ofKey.countsUses() ? HitsClock.of(nowMs, seconds, number >> IDLE_BITS) : AccessClock.lru(nowMs - seconds * 1000L);
     }
 }

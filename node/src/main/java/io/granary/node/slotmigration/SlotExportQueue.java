@@ -232,7 +232,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
     /** Whether the queue accepts nothing more, or the key has expired and stays behind. */
     private boolean isOver(long expiryMs) {
-        return closed || broken != null || !sendsExpired && expiryMs >= 0 && expiryMs < lastUse.nowMs();
+        return closed || broken != null || (!sendsExpired && expiryMs >= 0 && expiryMs < lastUse.nowMs());
     }
 
     @Override

@@ -38,12 +38,12 @@ final class LoadLanes implements AutoCloseable {
 
     /** The batch for the next key of a slot. It is not full. */
     KeyBatch batch(int slot) throws RdbException {
-        return lanes[slot & lanes.length - 1].withRoom();
+        return lanes[slot & (lanes.length - 1)].withRoom();
     }
 
     /** Stores all earlier keys of a slot. The caller may use the stores of the slot until it asks for the next batch. */
     void settle(int slot) throws RdbException {
-        lanes[slot & lanes.length - 1].settle();
+        lanes[slot & (lanes.length - 1)].settle();
     }
 
     void settleAll() throws RdbException {

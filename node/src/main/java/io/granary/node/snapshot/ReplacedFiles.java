@@ -119,7 +119,7 @@ public final class ReplacedFiles implements ProblemSource {
         if (role == Role.UNDECIDED) {
             role = !now.myself().isPrimary() ? Role.REPLICA : now.ok() ? Role.PRIMARY : Role.UNDECIDED;
         }
-        kept.removeIf(each -> each.loaded() && role == Role.PRIMARY || each.copy() != null && !disk.exists(each.copy()));
+        kept.removeIf(each -> (each.loaded() && role == Role.PRIMARY) || (each.copy() != null && !disk.exists(each.copy())));
         kept.stream().filter(each -> !each.loaded() || role == Role.REPLICA).forEach(each -> report.add(Problem.of(
                 ProblemCode.FILE_UNUSED, Effect.NONE, "has found a replaced " + each.file().getFileName() + ", but uses the data of its "
                         + (each.loaded() ? "shard" : "append-only file") + "; " + each.whereabouts())));

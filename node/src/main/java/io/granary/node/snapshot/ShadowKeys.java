@@ -104,7 +104,7 @@ final class ShadowKeys implements KeyBatch.Taker {
         if (first == SlotStore.NONE) {
             return memory;
         }
-        if (!MisplacedKeys.isSuspect(key.type, key.expiryMs) || isSuspect(store, first) && key.real) {
+        if (!MisplacedKeys.isSuspect(key.type, key.expiryMs) || (isSuspect(store, first) && key.real)) {
             renameEarlier(key, first);
             return memory;
         }

@@ -188,7 +188,7 @@ public final class Spool implements AutoCloseable {
                 folder.requireRoomToStay(0);
             }
             boolean hasFetched = fetch();
-            return hasDisk() && isTooLarge() && store(folder) || hasFetched;
+            return (hasDisk() && isTooLarge() && store(folder)) || hasFetched;
         } catch (IOException reason) {
             fail(reason);
             return false;

@@ -240,7 +240,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             if (to == null) {
                 connect();
             } else if (!to.node().equals(now)) {
-                if (to.joined() || early > 0 && !to.givesBack()) {
+                if (to.joined() || (early > 0 && !to.givesBack())) {
                     awaitReturn(to, entrance.nanos());
                 } else if (!to.givesBack()) {
                     to.abandon();

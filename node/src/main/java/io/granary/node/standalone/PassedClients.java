@@ -59,7 +59,7 @@ public final class PassedClients {
 
     /** A primary that answers again keeps the flag FAIL for a while. */
     private static boolean isSilent(@Nullable NodeView node) {
-        return node == null || (node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL)) && node.pingSentMs() != 0;
+        return node == null || ((node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL)) && node.pingSentMs() != 0);
     }
 
     private void close(Predicate<NodeId> gone, long ageMsLeast) {

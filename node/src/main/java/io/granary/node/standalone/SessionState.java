@@ -146,7 +146,7 @@ final class SessionState {
     boolean applyTo(ClientSession session, DispatchServices services) {
         User user = session.registry().users().find(fields.getOrDefault("user", ""));
         int database = (int) number("db");
-        if (user == null || is("auth") && !user.rules().enabled() || database >= StandaloneDatabases.COUNT) {
+        if (user == null || (is("auth") && !user.rules().enabled()) || database >= StandaloneDatabases.COUNT) {
             return false;
         }
         ClientProfile profile = session.profile();

@@ -31,7 +31,7 @@ public final class Uncaught {
     public static void reportIfBug(Throwable failure) {
         Throwable inner = failure.getCause();
         Throwable cause = failure instanceof CodecException && inner != null ? inner : failure;
-        boolean unchecked = cause instanceof RuntimeException && !(cause instanceof NotYetConnectedException) || cause instanceof Error;
+        boolean unchecked = (cause instanceof RuntimeException && !(cause instanceof NotYetConnectedException)) || cause instanceof Error;
         if (unchecked && cause.getClass().getName().startsWith("java.") && !(cause.getCause() instanceof IOException)) {
             report(cause);
         }

@@ -52,7 +52,7 @@ final class Der {
         }
         int length = 0;
         for (int i = 0; i < count; i++) {
-            length = length << 8 | bytes[at++] & 0xFF;
+            length = length << 8 | (bytes[at++] & 0xFF);
         }
         return length;
     }

@@ -185,7 +185,7 @@ public final class NodeTls implements AutoCloseable {
      */
     @Nullable String refusalByPeers() {
         TlsContext known = context;
-        if (known == null || !configuration.flag("cluster-enabled").value() || !forCluster() && !forReplication()) {
+        if (known == null || !configuration.flag("cluster-enabled").value() || (!forCluster() && !forReplication())) {
             return null;
         }
         String asServer = known.refusal(false);

@@ -46,7 +46,7 @@ record PemBlock(String label, Map<String, String> headers, byte[] content) {
 
     /** Decodes the text. Editors on Windows write a byte-order mark before it, and sometimes two bytes for each character. */
     private static String text(byte[] bytes) {
-        int first = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << 8 | bytes[1] & 0xFF;
+        int first = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << 8 | (bytes[1] & 0xFF);
         Charset charset = first == 0xFFFE || first == 0xFEFF ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
         String text = new String(bytes, charset);
         return text.startsWith("\uFEFF") ? text.substring(1) : text;

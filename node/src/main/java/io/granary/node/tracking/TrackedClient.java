@@ -120,7 +120,7 @@ final class TrackedClient implements KeyTracking {
 
     /** Sends the client invalidations of keys, or {@link Invalidations#ALL}. From any thread, which may hold locks. */
     void tell(List<byte[]> keys) {
-        if (keys.isEmpty() || redirect() == 0 && !session.resp3() || !pending.add(keys)) {
+        if (keys.isEmpty() || (redirect() == 0 && !session.resp3()) || !pending.add(keys)) {
             return;
         }
         ClientSession receiver = receiver();

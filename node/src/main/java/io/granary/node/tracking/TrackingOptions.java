@@ -79,7 +79,7 @@ record TrackingOptions(
         if (optIn && optOut) {
             throw Errors.err("You can't specify both OPTIN mode and OPTOUT mode");
         }
-        if (before != null && (optIn && before.optOut || optOut && before.optIn)) {
+        if (before != null && ((optIn && before.optOut) || (optOut && before.optIn))) {
             throw Errors.err("You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling"
                     + " it with a different mode.");
         }

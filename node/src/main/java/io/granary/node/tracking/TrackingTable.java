@@ -49,7 +49,7 @@ final class TrackingTable {
     }
 
     private SlotStore storeOf(int slot) {
-        return entries.store(0, slot & keyspace.stripes() - 1);
+        return entries.store(0, slot & (keyspace.stripes() - 1));
     }
 
     /** Notes that a client has read a key; the lock of its slot is held. */
@@ -75,7 +75,7 @@ final class TrackingTable {
         long low = 0;
         long high = store.valueLength(record) / ID_BYTES;
         while (low < high) {
-            long middle = low + high >>> 1;
+            long middle = (low + high) >>> 1;
             long there = getLong(store.memory(), value + middle * ID_BYTES);
             if (there == client) {
                 return -1;
@@ -118,7 +118,7 @@ final class TrackingTable {
     void removeAny(RandomGenerator random, Forgotten told) {
         int first = random.nextInt(keyspace.stripes());
         for (int i = 0; i < keyspace.stripes(); i++) {
-            int slot = first + i & keyspace.stripes() - 1;
+            int slot = (first + i) & (keyspace.stripes() - 1);
             StripeLock lock = keyspace.lock(slot);
             if (!lock.tryLock()) {
                 continue;

@@ -22,7 +22,7 @@ class LinkMessagesTest {
     private static ByteBuf message(int bytes) {
         byte[] content = new byte[bytes];
         for (int i = 0; i < bytes; i++) {
-            content[i] = (byte) (i * 31 >> 7);
+            content[i] = (byte) ((i * 31) >> 7);
         }
         return Unpooled.wrappedBuffer(content);
     }

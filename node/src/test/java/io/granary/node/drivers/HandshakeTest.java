@@ -65,7 +65,7 @@ class HandshakeTest {
                 for (String request : requests.split(";")) {
                     boolean unknown = request.strip().startsWith("!");
                     String[] words = request.strip().replaceFirst("^!", "").split(" ");
-                    refused.add(unknown || server == standalone && words[0].equals("CLUSTER"));
+                    refused.add(unknown || (server == standalone && words[0].equals("CLUSTER")));
                     connection.request(words);
                 }
                 connection.request("ECHO", "the end");

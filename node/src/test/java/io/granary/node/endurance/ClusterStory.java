@@ -133,7 +133,7 @@ final class ClusterStory {
                 }
                 long endNanos = System.nanoTime() + STEPS_NANOS_MAX;
                 for (Step step : steps) {
-                    if (!problems.isEmpty() || Simulation.isRunning() && System.nanoTime() - endNanos > 0) {
+                    if (!problems.isEmpty() || (Simulation.isRunning() && System.nanoTime() - endNanos > 0)) {
                         break;
                     }
                     timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + step + " of " + cluster.ports());

@@ -72,8 +72,8 @@ final class Director {
     }
 
     private boolean isAlone(Step.Kind kind) {
-        return course == Course.WITH_DEFAULTS && kind.isFault()
-                || kind == Step.Kind.LOST_MACHINE && cluster.conditions().excludesReplicas();
+        return (course == Course.WITH_DEFAULTS && kind.isFault())
+                || (kind == Step.Kind.LOST_MACHINE && cluster.conditions().excludesReplicas());
     }
 
     /** Waits for the moment of a simulated step, and returns its node. */

@@ -49,7 +49,7 @@ record FinalChecks(PlayCluster cluster) {
 
     private static boolean equalsItsPrimary(int port) {
         int primary = primaryOf(port);
-        return primary == port || Content.of(primary).isSameAs(Content.of(port)) && visibleKeys(primary) == visibleKeys(port);
+        return primary == port || (Content.of(primary).isSameAs(Content.of(port)) && visibleKeys(primary) == visibleKeys(port));
     }
 
     /** A digest also covers the keys that a node hides. */

@@ -14,7 +14,7 @@ record KeyByKeyMove(DurableCluster cluster, DurableNode from, DurableNode to) {
 
     boolean opens() {
         return target().view().isMine(DurableCluster.SLOT)
-                || sets(target(), "IMPORTING", source()) && sets(source(), "MIGRATING", target());
+                || (sets(target(), "IMPORTING", source()) && sets(source(), "MIGRATING", target()));
     }
 
     /** Returns whether the source has moved some keys, or has none. */

@@ -87,7 +87,7 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
     /** The machine loses its power and all files. Does nothing if no other node could replace it. */
     private void loseDisk(int port) {
         List<Integer> shard = cluster.shards().ofNode(port);
-        if (shard.size() < 2 || shard.getFirst() == port && !primariesWithSlots().contains(port)
+        if (shard.size() < 2 || (shard.getFirst() == port && !primariesWithSlots().contains(port))
                 || !cluster.hasMajorityWithout(List.of(port))) {
             return;
         }

@@ -203,7 +203,7 @@ public final class ClusterConnection<N> implements AutoCloseable {
                 connections.put(place, connector.connect(node));
                 String[] first = greeting.apply(database).toArray(String[]::new);
                 // Another thread may have closed the client before the new connection was in the map.
-                if (closed || first.length > 0 && connections.get(place).ask(first).isError()) {
+                if (closed || (first.length > 0 && connections.get(place).ask(first).isError())) {
                     throw new IOException(closed ? "the client is closed" : first[0] + " is refused");
                 }
             } catch (IOException | RuntimeException failure) {

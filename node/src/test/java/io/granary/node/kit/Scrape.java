@@ -92,8 +92,8 @@ public record Scrape(Map<String, Double> samples, Map<String, String> kinds) {
             throw new AssertionError("no sample: " + line);
         }
         String name = sample.group(1);
-        boolean belongs = name.equals(family) || Set.of("summary", "histogram").contains(kinds.get(family))
-                && Set.of("_sum", "_count", "_bucket").contains(name.substring(Math.min(name.length(), family.length())));
+        boolean belongs = name.equals(family) || (Set.of("summary", "histogram").contains(kinds.get(family))
+                && Set.of("_sum", "_count", "_bucket").contains(name.substring(Math.min(name.length(), family.length()))));
         String series = name + (sample.group(2) == null ? "" : sample.group(2));
         if (!belongs || samples.put(series, number(sample.group(3))) != null) {
             throw new AssertionError("in the wrong family, or twice: " + line);

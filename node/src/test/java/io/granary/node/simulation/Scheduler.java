@@ -121,7 +121,7 @@ final class Scheduler {
             while (!timers.isEmpty() && timers.peek().dueNanos <= nowNanos) {
                 timers.remove().task.run();
             }
-            if (nowNanos > PLAY_NANOS_MAX || turns > TURNS_MAX || ready.isEmpty() && timers.isEmpty()) {
+            if (nowNanos > PLAY_NANOS_MAX || turns > TURNS_MAX || (ready.isEmpty() && timers.isEmpty())) {
                 return new AssertionError("the play does not end; the file threads shows where it waits");
             } else if (ready.isEmpty()) {
                 nowNanos = timers.peek().dueNanos;

@@ -160,7 +160,7 @@ public record AofManifest(
         }
         for (int i = 0; i < lines.length; i++) {
             boolean last = i == lines.length - 1;
-            if (lines[i].startsWith("#") || last && lines[i].isEmpty()) {
+            if (lines[i].startsWith("#") || (last && lines[i].isEmpty())) {
                 continue;
             }
             if (last || lines[i].getBytes(StandardCharsets.UTF_8).length >= LINE_BYTES_MAX) {
@@ -176,7 +176,7 @@ public record AofManifest(
                 }
                 case HISTORY -> history.add(part);
                 case INCREMENT -> {
-                    if (!increments.isEmpty() && part.number() <= increments.getLast().number() || part.number() < 0) {
+                    if ((!increments.isEmpty() && part.number() <= increments.getLast().number()) || part.number() < 0) {
                         throw new ManifestException("Found a non-monotonic sequence number", i + 1, lines[i]);
                     }
                     increments.add(part);

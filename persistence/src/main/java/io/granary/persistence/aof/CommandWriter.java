@@ -290,7 +290,7 @@ public final class CommandWriter implements SnapshotWriter {
         }
         if (hasElements(type)) {
             ValueHead head = largeHead;
-            elements(type, listpack, 0, type == ValueType.HASH || type == ValueType.SET && head != null && head.expiring() > 0);
+            elements(type, listpack, 0, type == ValueType.HASH || (type == ValueType.SET && head != null && head.expiring() > 0));
             return;
         }
         NativeBytes part = new NativeBytes();

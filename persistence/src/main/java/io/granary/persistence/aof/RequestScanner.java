@@ -64,7 +64,7 @@ public final class RequestScanner {
     private static long name(String word) {
         long packed = 0;
         for (int i = 0; i < word.length(); i++) {
-            packed |= (long) word.charAt(i) << i * Byte.SIZE;
+            packed |= (long) word.charAt(i) << (i * Byte.SIZE);
         }
         return packed;
     }
@@ -177,11 +177,11 @@ public final class RequestScanner {
             long word = bytes.getLong(at);
             word = bytes.order() == ByteOrder.LITTLE_ENDIAN ? word : Long.reverseBytes(word);
             // this bit distinguishes lower case from upper case letters
-            name = word & 0xDFDF_DFDF_DFDF_DFDFL & -1L >>> Long.SIZE - nameLength * Byte.SIZE;
+            name = word & 0xDFDF_DFDF_DFDF_DFDFL & -1L >>> (Long.SIZE - nameLength * Byte.SIZE);
             return;
         }
         for (int i = 0; i < step && taken + i < nameLength; i++) {
-            name |= (long) (bytes.get(at + i) & 0xDF) << (taken + i) * Byte.SIZE;
+            name |= (long) (bytes.get(at + i) & 0xDF) << ((taken + i) * Byte.SIZE);
         }
     }
 

@@ -42,7 +42,7 @@ final class Words {
                 byte b = line[at++];
                 if (b != '"' && b != '\'') {
                     word.write(b);
-                } else if (!quoted(b) || at < line.length && !isBlank(line[at])) {
+                } else if (!quoted(b) || (at < line.length && !isBlank(line[at]))) {
                     return null;
                 }
             }
@@ -51,7 +51,7 @@ final class Words {
     }
 
     private static boolean isBlank(byte b) {
-        return b == ' ' || b >= '\t' && b <= '\r';
+        return b == ' ' || (b >= '\t' && b <= '\r');
     }
 
     /** Reads up to the closing quote. Returns false if there is none. */

@@ -81,7 +81,7 @@ final class CborReader {
         long from = take(count);
         long number = 0;
         for (int i = 0; i < count; i++) {
-            number = number << Byte.SIZE | bytes.get(Layouts.BYTE, from + i) & 0xFF;
+            number = number << Byte.SIZE | (bytes.get(Layouts.BYTE, from + i) & 0xFF);
         }
         return number;
     }
@@ -91,7 +91,7 @@ final class CborReader {
         if (low > ARGUMENT_OF_8_BYTES) {
             throw damaged();
         }
-        return low <= ARGUMENT_MAX ? low : bigEndian(1 << low - ARGUMENT_MAX - 1);
+        return low <= ARGUMENT_MAX ? low : bigEndian(1 << (low - ARGUMENT_MAX - 1));
     }
 
     private void value() throws IOException {

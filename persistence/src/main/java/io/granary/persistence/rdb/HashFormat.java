@@ -221,7 +221,7 @@ final class HashFormat implements ValueFormat {
     private static Encoding checked(boolean expiring, RdbInput in, NativeBytes fields) throws IOException {
         int step = expiring ? EXPIRING_STEP : 2;
         long elements = Listpack.count(fields.segment(), 0);
-        if (elements == 0 || elements % step != 0 || expiring && !ExpiryOrder.isValid(fields.segment(), EXPIRING_STEP)
+        if (elements == 0 || elements % step != 0 || (expiring && !ExpiryOrder.isValid(fields.segment(), EXPIRING_STEP))
                 || !UniqueElements.areUnique(fields.segment(), step)) {
             throw in.damage("a hash is damaged: it is empty, has a field twice, or lacks a value");
         }

@@ -122,7 +122,7 @@ final class PortableBitmapReader implements RdbEntries.Reader {
         }
         long description = descriptions + (long) next * PortableBitmap.DESCRIPTION_BYTES;
         long before = index;
-        index = high << Short.SIZE | memory.get(SHORT, description) & NUMBER;
+        index = high << Short.SIZE | (memory.get(SHORT, description) & NUMBER);
         require(index > before);
         hasRuns = runs && (memory.get(BYTE, runFlags + next / Byte.SIZE) >>> next % Byte.SIZE & 1) != 0;
         size = hasRuns ? (int) number(Short.BYTES) : (memory.get(SHORT, description + Short.BYTES) & NUMBER) + 1;

@@ -81,7 +81,7 @@ final class PortableBitmapWriter {
     private void writePart(RdbOutput out) throws IOException {
         out.littleEndianInt((int) high(from));
         if (hasRuns) {
-            out.littleEndianInt(PortableBitmap.WITH_RUNS | containers - 1 << Short.SIZE);
+            out.littleEndianInt(PortableBitmap.WITH_RUNS | (containers - 1) << Short.SIZE);
             writeRunFlags(out);
         } else {
             out.littleEndianInt(PortableBitmap.WITHOUT_RUNS);
@@ -91,7 +91,7 @@ final class PortableBitmapWriter {
             long key = all.number(at) & 0xFFFF;
             at = show(at);
             if (container.ones() > 0) {
-                out.littleEndianInt((int) key | container.ones() - 1 << Short.SIZE);
+                out.littleEndianInt((int) key | (container.ones() - 1) << Short.SIZE);
             }
         }
         if (hasOffsets()) {

@@ -149,7 +149,7 @@ final class SortedSetFormat implements ValueFormat {
 
     private static Encoding checked(boolean inOrder, RdbInput in, NativeBytes members) throws IOException {
         long elements = Listpack.count(members.segment(), 0);
-        if (elements == 0 || elements % STEP != 0 || !inOrder && !isInOrder(members.segment())
+        if (elements == 0 || elements % STEP != 0 || (!inOrder && !isInOrder(members.segment()))
                 || !UniqueElements.areUnique(members.segment(), STEP)) {
             throw in.damage("a sorted set is damaged: it is empty, out of order, has a member twice, or lacks a score");
         }
@@ -234,7 +234,7 @@ final class SortedSetFormat implements ValueFormat {
             boolean first = at == Listpack.first(0);
             member.read(bytes, at);
             if (Double.isNaN(score) || score < scoreBefore
-                    || !first && score == scoreBefore && compare(before, member) >= 0) {
+                    || (!first && score == scoreBefore && compare(before, member) >= 0)) {
                 return false;
             }
             before.read(bytes, at);

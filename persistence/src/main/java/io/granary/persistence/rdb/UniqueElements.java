@@ -32,8 +32,8 @@ final class UniqueElements {
             MemorySegment table = arena.allocate(places * Long.BYTES, Long.BYTES);
             for (long at = Listpack.first(0); !Listpack.isEnd(memory, at); at = Listpack.skip(memory, at, step)) {
                 key.read(memory, at);
-                long place = hash(key) & places - 1;
-                for (long taken; (taken = table.getAtIndex(ValueLayout.JAVA_LONG, place)) != 0; place = place + 1 & places - 1) {
+                long place = hash(key) & (places - 1);
+                for (long taken; (taken = table.getAtIndex(ValueLayout.JAVA_LONG, place)) != 0; place = (place + 1) & (places - 1)) {
                     if (equal(key, other.read(memory, taken))) {
                         return false;
                     }

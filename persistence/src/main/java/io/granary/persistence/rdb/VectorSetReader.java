@@ -258,8 +258,8 @@ final class VectorSetReader {
     }
 
     private static long mixed(long one, long other, int layer) {
-        long hash = (one * MIX_1 ^ one >>> 32) + layer;
-        hash = (hash ^ hash >>> 33) * MIX_2 ^ other;
+        long hash = ((one * MIX_1) ^ one >>> 32) + layer;
+        hash = ((hash ^ hash >>> 33) * MIX_2) ^ other;
         hash = (hash ^ hash >>> 33) * MIX_1;
         return hash ^ hash >>> 33;
     }

@@ -125,7 +125,7 @@ final class Ziplist {
         into.add(switch (bytes) {
             case 1 -> memory.get(BYTE, at);
             case 2 -> memory.get(SHORT, at);
-            case 3 -> memory.get(SHORT, at) & 0xFFFF | memory.get(BYTE, at + 2) << 16;
+            case 3 -> (memory.get(SHORT, at) & 0xFFFF) | memory.get(BYTE, at + 2) << 16;
             case 4 -> memory.get(INT, at);
             default -> memory.get(LONG, at);
         });

@@ -50,7 +50,7 @@ final class ArrayInfo {
         boolean more = tree.seekFrom(0);
         while (more) {
             slices++;
-            long next = (tree.index() | SLICE_INDEXES - 1) + 1;
+            long next = (tree.index() | (SLICE_INDEXES - 1)) + 1;
             more = next != 0 && tree.seekFrom(next);
         }
         return slices;

@@ -19,7 +19,7 @@ final class RingResize {
         long span = array.length();
         long next = array.cursor();
         return Long.compareUnsigned(size, span) < 0
-                || size != span && next != 0 && Long.compareUnsigned(next, span) < 0;
+                || (size != span && next != 0 && Long.compareUnsigned(next, span) < 0);
     }
 
     /** Replaces the array by one with the kept elements and those of the request. Returns the last index that was written. */
@@ -64,7 +64,7 @@ final class RingResize {
         for (long i = 0; i < count; i++) {
             PackedElement element = tree.element();
             into.put(i, element.bytes(), element.offset(), element.length());
-            more = more && tree.next() || tree.find(0);
+            more = (more && tree.next()) || tree.find(0);
         }
         return count;
     }

@@ -100,7 +100,7 @@ interface TextCondition {
     }
 
     private static boolean isSame(byte one, byte other, boolean ignoreCase) {
-        return one == other || ignoreCase && lower(one) == lower(other);
+        return one == other || (ignoreCase && lower(one) == lower(other));
     }
 
     private static boolean isEqual(PackedElement element, byte[] text, boolean ignoreCase) {

@@ -166,7 +166,7 @@ public final class BitCommands {
             count++;
             if (count == limit) {
                 // with BYTE, the reply contains all bits of its last byte
-                last = inBits ? found : found | Byte.SIZE - 1;
+                last = inBits ? found : found | (Byte.SIZE - 1);
             }
             found = found == last ? -1 : bits.find(!zeros, found + 1, last);
         }

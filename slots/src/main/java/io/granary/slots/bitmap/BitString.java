@@ -79,13 +79,13 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
                 word = word << Byte.SIZE | byteAt(start + i);
             }
         }
-        return shift == 0 ? word : word << shift | byteAt(start + Long.BYTES) >>> Byte.SIZE - shift;
+        return shift == 0 ? word : word << shift | byteAt(start + Long.BYTES) >>> (Byte.SIZE - shift);
     }
 
     @Override
     public void write(long first, int width, long value) {
         for (int i = 0; i < width; i++) {
-            set(first + i, (value >>> width - 1 - i & 1) != 0);
+            set(first + i, (value >>> (width - 1 - i) & 1) != 0);
         }
     }
 
@@ -103,7 +103,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
     /** Writes the first {@code count} bytes of a word from a byte on. */
     void writeBytes(long index, int count, long word) {
         for (int i = 0; i < count; i++) {
-            setByte(memory, offset + index + i, (byte) (word >>> Long.SIZE - Byte.SIZE * (i + 1)));
+            setByte(memory, offset + index + i, (byte) (word >>> (Long.SIZE - Byte.SIZE * (i + 1))));
         }
     }
 
@@ -114,7 +114,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
             mask &= BYTE_MASK >>> (first & 7);
         }
         if (index == last >>> 3) {
-            mask &= ~(BYTE_MASK >>> (last & 7) + 1);
+            mask &= ~(BYTE_MASK >>> ((last & 7) + 1));
         }
         return mask;
     }

@@ -88,7 +88,7 @@ final class Bitfield {
         int length = request.length(arg);
         int sign = length == 0 ? 0 : getByte(request.bytes(), offset);
         signed = sign == 'i';
-        if (sign != 'i' && sign != 'u' || !IntegerText.is(request.bytes(), offset + 1, length - 1L)) {
+        if ((sign != 'i' && sign != 'u') || !IntegerText.is(request.bytes(), offset + 1, length - 1L)) {
             throw INVALID_TYPE;
         }
         long bits = IntegerText.parse(request.bytes(), offset + 1, length - 1L);
@@ -159,7 +159,7 @@ final class Bitfield {
         if (!signed) {
             return direction > 0 ? (1L << width) - 1 : 0;
         }
-        long max = Long.MAX_VALUE >>> Long.SIZE - width;
+        long max = Long.MAX_VALUE >>> (Long.SIZE - width);
         return direction > 0 ? max : ~max;
     }
 

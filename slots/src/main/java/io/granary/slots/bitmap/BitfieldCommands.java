@@ -48,7 +48,7 @@ public final class BitfieldCommands {
     private static int keysOfBitfield(Request request, KeyVisitor visitor) {
         boolean reads = true;
         for (int i = 2; i < request.count() && reads; i += request.is(i, "GET") ? 3 : 2) {
-            reads = i + 2 < request.count() && request.is(i, "GET") || i + 1 < request.count() && request.is(i, "OVERFLOW");
+            reads = (i + 2 < request.count() && request.is(i, "GET")) || (i + 1 < request.count() && request.is(i, "OVERFLOW"));
         }
         visitor.visit(1, reads ? KeyFlag.bits(RO, ACCESS) : KeyFlag.bits(RW, ACCESS, UPDATE));
         return 1;

@@ -21,12 +21,12 @@ interface Bits {
 
     /** The {@code width} bits from {@code first} on as an unsigned number; {@code width} is at most 64. */
     default long unsigned(long first, int width) {
-        return word(first) >>> Long.SIZE - width;
+        return word(first) >>> (Long.SIZE - width);
     }
 
     /** As {@link #unsigned} in two's complement. */
     default long signed(long first, int width) {
-        return word(first) >> Long.SIZE - width;
+        return word(first) >> (Long.SIZE - width);
     }
 
     /** The number of bits from {@code first} to {@code last} that are 1. Both must lie in the value. */

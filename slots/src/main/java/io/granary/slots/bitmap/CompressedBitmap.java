@@ -124,7 +124,7 @@ final class CompressedBitmap implements Bits {
         long word = container.word(within);
         int missing = within + Long.SIZE - Container.BITS;
         if (missing > 0 && find((first >>> SHIFT) + 1)) {
-            word |= container.word(0) >>> Long.SIZE - missing;
+            word |= container.word(0) >>> (Long.SIZE - missing);
         }
         return word;
     }
@@ -161,7 +161,7 @@ final class CompressedBitmap implements Bits {
                 long bit = tree.index() << SHIFT | found;
                 return bit <= last ? bit : -1;
             }
-            at = tree.index() + 1 << SHIFT;
+            at = (tree.index() + 1) << SHIFT;
             more = tree.next();
         }
         return on || at > last ? -1 : at;
@@ -202,8 +202,8 @@ final class CompressedBitmap implements Bits {
 
     private void change(long index, int first, int width, long value) {
         boolean found = find(index);
-        long wanted = value << Long.SIZE - width >>> Long.SIZE - width;
-        long old = container.word(first) >>> Long.SIZE - width;
+        long wanted = value << (Long.SIZE - width) >>> (Long.SIZE - width);
+        long old = container.word(first) >>> (Long.SIZE - width);
         if (wanted == old) {
             return;
         }

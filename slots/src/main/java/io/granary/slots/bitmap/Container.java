@@ -87,7 +87,7 @@ final class Container {
 
     private boolean areRunsApart() {
         for (int i = 0; i < entries; i++) {
-            if (runEnd(i) >= BITS || i > 0 && first(i) <= runEnd(i - 1) + 1) {
+            if (runEnd(i) >= BITS || (i > 0 && first(i) <= runEnd(i - 1) + 1)) {
                 return false;
             }
         }
@@ -175,7 +175,7 @@ final class Container {
         int low = 0;
         int high = entries;
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             if ((form == ARRAY ? number(middle) : runEnd(middle)) < bit) {
                 low = middle + 1;
             } else {
@@ -238,7 +238,7 @@ final class Container {
                 break;
             }
             int to = form == ARRAY ? from : Math.min(Long.SIZE - 1, runEnd(i) - first);
-            word |= -1L >>> from & -1L << Long.SIZE - 1 - to;
+            word |= -1L >>> from & -1L << (Long.SIZE - 1 - to);
         }
         return word;
     }

@@ -18,7 +18,7 @@ final class ContainerWriter {
         for (long bit = 0; bit < chunk.length() * Byte.SIZE; bit += Long.SIZE) {
             long word = chunk.word(bit);
             ones += Long.bitCount(word);
-            runs += Long.bitCount(word & ~(word >>> 1 | before << Long.SIZE - 1));
+            runs += Long.bitCount(word & ~(word >>> 1 | before << (Long.SIZE - 1)));
             before = word;
         }
         if (ones == 0) {

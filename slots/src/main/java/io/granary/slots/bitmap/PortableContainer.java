@@ -77,9 +77,9 @@ public final class PortableContainer implements AutoCloseable {
     private static void reverse(MemorySegment bytes) {
         for (long at = 0; at < Container.BYTES; at += Long.BYTES) {
             long word = getLong(bytes, at);
-            word = (word & ODD_BITS) << 1 | word >>> 1 & ODD_BITS;
-            word = (word & ODD_PAIRS) << 2 | word >>> 2 & ODD_PAIRS;
-            setLong(bytes, at, (word & ODD_HALVES) << 4 | word >>> 4 & ODD_HALVES);
+            word = (word & ODD_BITS) << 1 | (word >>> 1 & ODD_BITS);
+            word = (word & ODD_PAIRS) << 2 | (word >>> 2 & ODD_PAIRS);
+            setLong(bytes, at, (word & ODD_HALVES) << 4 | (word >>> 4 & ODD_HALVES));
         }
     }
 

@@ -44,7 +44,7 @@ public record ExpiryConditions(@Nullable String condition, boolean onlyExpiring,
         if (first == 0) {
             throw Errors.err("missing " + keyword + " argument");
         }
-        if (several || onlyExpiring && "NX".equals(condition)) {
+        if (several || (onlyExpiring && "NX".equals(condition))) {
             throw Errors.err("Multiple condition flags specified");
         }
         return new ExpiryConditions(condition == null && onlyExpiring ? "XX" : condition, onlyExpiring, first, count);

@@ -55,7 +55,7 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
     public static ExtendedDouble of(double value) {
         long bits = Double.doubleToRawLongBits(value);
         int biased = (int) (bits >>> 52) & 0x7FF;
-        long fraction = bits & (1L << 52) - 1;
+        long fraction = bits & ((1L << 52) - 1);
         long mantissa = biased == 0 ? fraction : fraction | 1L << 52;
         return new ExtendedDouble(BigInteger.valueOf(value < 0 ? -mantissa : mantissa), Math.max(1, biased) - 1075);
     }
@@ -127,7 +127,7 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
         }
         long scale = FRACTION_SCALE.longValue();
         long whole = exponent == -Long.SIZE ? 0 : magnitude.longValue() >>> -exponent;
-        long fraction = exponent == 0 ? 0 : magnitude.longValue() << Long.SIZE + exponent;
+        long fraction = exponent == 0 ? 0 : magnitude.longValue() << (Long.SIZE + exponent);
         long decimals = Math.unsignedMultiplyHigh(fraction, scale);
         long rest = fraction * scale;
         if (rest < 0 && (rest != Long.MIN_VALUE || (decimals & 1) != 0)) {
@@ -213,7 +213,7 @@ public record ExtendedDouble(BigInteger mantissa, int exponent) implements Compa
             }
             int at = from + 1;
             boolean negative = at < text.length() && text.charAt(at) == '-';
-            if (negative || at < text.length() && text.charAt(at) == '+') {
+            if (negative || (at < text.length() && text.charAt(at) == '+')) {
                 at++;
             }
             if (at == text.length()) {

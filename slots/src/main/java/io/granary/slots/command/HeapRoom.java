@@ -40,7 +40,7 @@ public final class HeapRoom {
      */
     public static void repeatIfCrowded(String error) {
         if (error.equals(Errors.BEYOND_LIMIT.text())
-                || error.equals(FULL.text()) && !JavaHeap.hasRoom(Runtime.getRuntime().maxMemory() / 8)) {
+                || (error.equals(FULL.text()) && !JavaHeap.hasRoom(Runtime.getRuntime().maxMemory() / 8))) {
             throw new MemoryExhaustedException(error);
         }
     }

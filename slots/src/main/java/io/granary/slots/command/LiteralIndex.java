@@ -90,7 +90,7 @@ public final class LiteralIndex<T> {
     public static long piece(byte[] bytes, int at, int length) {
         long piece = 0;
         for (int i = 0; i < length; i++) {
-            piece = piece << Byte.SIZE | bytes[at + i] & 0xFF;
+            piece = piece << Byte.SIZE | (bytes[at + i] & 0xFF);
         }
         return (long) length << LENGTH_SHIFT | piece;
     }

@@ -31,12 +31,12 @@ public final class PackedScan {
         MemorySegment memory = store.memory();
         long listpack = store.valueOffset(record);
         int size = (int) (Listpack.count(memory, listpack) / step);
-        boolean whole = Encoding.of(store.encoding(record)).isCompact() || cursor == 0 && size <= count;
+        boolean whole = Encoding.of(store.encoding(record)).isCompact() || (cursor == 0 && size <= count);
         long at = Listpack.first(listpack);
         long[] positions = whole ? null : positions(store, at, size, step);
         long end = positions == null ? END : end(positions, cursor, count);
         for (int i = 0; i < size; i++, at = Listpack.skip(memory, at, step)) {
-            if (positions == null || positions[i] >= cursor && positions[i] < end) {
+            if (positions == null || (positions[i] >= cursor && positions[i] < end)) {
                 visitor.accept(at);
             }
         }

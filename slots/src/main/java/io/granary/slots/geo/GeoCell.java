@@ -51,12 +51,12 @@ record GeoCell(long column, long row, int step) {
 
     /** The lowest score in the cell. */
     long score() {
-        return bits() << 2 * (STEP_MAX - step);
+        return bits() << (2 * (STEP_MAX - step));
     }
 
     /** The lowest score above those of the cell. */
     long scoreBehind() {
-        return bits() + 1 << 2 * (STEP_MAX - step);
+        return (bits() + 1) << (2 * (STEP_MAX - step));
     }
 
     /**
@@ -65,7 +65,7 @@ record GeoCell(long column, long row, int step) {
      */
     GeoCell neighbour(int columns, int rows) {
         long mask = (1L << step) - 1;
-        return new GeoCell(columns == 0 ? column : column + columns & mask, rows == 0 ? row : row + rows & mask, step);
+        return new GeoCell(columns == 0 ? column : (column + columns) & mask, rows == 0 ? row : (row + rows) & mask, step);
     }
 
     private double edge(long index, double max) {
@@ -99,7 +99,7 @@ record GeoCell(long column, long row, int step) {
         long bits = of(centre(), STEP_MAX, GEOHASH_LATITUDE_MAX).bits();
         StringBuilder letters = new StringBuilder();
         for (int i = 1; i <= GEOHASH_LETTERS_KNOWN; i++) {
-            letters.append(GEOHASH_LETTERS.charAt((int) (bits >>> 2 * STEP_MAX - i * GEOHASH_LETTER_BITS) & 0x1F));
+            letters.append(GEOHASH_LETTERS.charAt((int) (bits >>> (2 * STEP_MAX - i * GEOHASH_LETTER_BITS)) & 0x1F));
         }
         return letters.append('0').toString();
     }

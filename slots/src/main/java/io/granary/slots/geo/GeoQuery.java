@@ -231,7 +231,8 @@ final class GeoQuery {
      */
     boolean isNew() {
         return corners != null
-                || form.mayStore && IntStream.range(form.options, call.argc()).filter(i -> STORE.isKeyword(call.request(), i)).count() > 1;
+                || (form.mayStore
+                        && IntStream.range(form.options, call.argc()).filter(i -> STORE.isKeyword(call.request(), i)).count() > 1);
     }
 
     private void check() {

@@ -176,7 +176,7 @@ public final class FieldOptionCommands {
             LiveFields.removeExpired(call, found, fields);
         }
         if (!options.allowsKey(found != null && found.size() > 0)
-                || condition != null && !allAre(call, found, fields, condition.equals("FXX"))) {
+                || (condition != null && !allAre(call, found, fields, condition.equals("FXX")))) {
             if (found != null) {
                 MemberFamily.removeIfEmpty(call, 1, found);
             }

@@ -49,7 +49,7 @@ public final class HashRandomCommands {
             return;
         }
         long count = Arguments.signedCount(call.request(), 2);
-        if (call.argc() > 4 || call.argc() == 4 && !call.is(3, "WITHVALUES")) {
+        if (call.argc() > 4 || (call.argc() == 4 && !call.is(3, "WITHVALUES"))) {
             throw Errors.SYNTAX;
         }
         boolean withValues = call.argc() == 4;

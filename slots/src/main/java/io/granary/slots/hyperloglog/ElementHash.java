@@ -16,7 +16,7 @@ final class ElementHash {
 
     /** The register that an element belongs to. */
     static int register(long hash) {
-        return (int) hash & Registers.COUNT - 1;
+        return (int) hash & (Registers.COUNT - 1);
     }
 
     /**

@@ -86,7 +86,7 @@ public final class HyperLogLog {
             return false;
         }
         int form = getByte(bytes, offset + FORM);
-        return form == SPARSE || form == DENSE && length == DENSE_BYTES;
+        return form == SPARSE || (form == DENSE && length == DENSE_BYTES);
     }
 
     /** The registers in a string, one in each byte. Null if the string is no valid HyperLogLog. */
@@ -264,10 +264,10 @@ public final class HyperLogLog {
         int bit = register * 6;
         int at = HEADER_BYTES + bit / Byte.SIZE;
         int shift = bit % Byte.SIZE;
-        at(at, at(at) & ~(REGISTER_MASK << shift) | value << shift);
+        at(at, (at(at) & ~(REGISTER_MASK << shift)) | value << shift);
         if (shift > 2) {
             int low = Byte.SIZE - shift;
-            at(at + 1, at(at + 1) & ~(REGISTER_MASK >>> low) | value >>> low);
+            at(at + 1, (at(at + 1) & ~(REGISTER_MASK >>> low)) | value >>> low);
         }
     }
 
@@ -310,10 +310,10 @@ public final class HyperLogLog {
     private int writeRun(int at, int value, int count) {
         int width = width(value, count);
         if (width == 2) {
-            at(at, LONG_ZEROS | count - 1 >>> Byte.SIZE);
+            at(at, LONG_ZEROS | (count - 1) >>> Byte.SIZE);
             at(at + 1, count - 1);
         } else if (width == 1) {
-            at(at, value == 0 ? count - 1 : VALUES | value - 1 << 2 | count - 1);
+            at(at, value == 0 ? count - 1 : VALUES | (value - 1) << 2 | (count - 1));
         }
         return at + width;
     }

@@ -32,7 +32,7 @@ final class Registers {
             // Few elements leave most registers at 0, and each increment of one counter would wait for the last one.
             if ((long) EIGHT.get(registers, first) != 0) {
                 for (int i = 0; i < Long.BYTES; i++) {
-                    histogram[registers[first + i] & VALUES - 1]++;
+                    histogram[registers[first + i] & (VALUES - 1)]++;
                 }
             }
         }

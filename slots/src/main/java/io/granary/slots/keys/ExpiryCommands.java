@@ -155,7 +155,7 @@ public final class ExpiryCommands {
         boolean expires = current >= 0;
         return ((conditions & NX) == 0 || !expires)
                 && ((conditions & XX) == 0 || expires)
-                && ((conditions & GT) == 0 || expires && wanted > current)
+                && ((conditions & GT) == 0 || (expires && wanted > current))
                 && ((conditions & LT) == 0 || !expires || wanted < current);
     }
 

@@ -98,7 +98,7 @@ public final class KeyspaceCommands {
      * and freed in steps later.
      */
     private static void flush(SlotCall call, boolean all) {
-        if (call.argc() > 2 || call.argc() == 2 && !call.is(1, "ASYNC") && !call.is(1, "SYNC")) {
+        if (call.argc() > 2 || (call.argc() == 2 && !call.is(1, "ASYNC") && !call.is(1, "SYNC"))) {
             throw Errors.SYNTAX;
         }
         // the reply comes before the client's own invalidation message if the flush is ASYNC, else after it

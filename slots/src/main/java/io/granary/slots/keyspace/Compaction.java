@@ -92,7 +92,7 @@ public final class Compaction {
 
     /** Whether the rounds of a {@link #request} are not complete. */
     public boolean isRequested() {
-        return requested.get() > 0 || round != null && round.isRequested;
+        return requested.get() > 0 || (round != null && round.isRequested);
     }
 
     /**
@@ -184,7 +184,7 @@ public final class Compaction {
 
         /** Goes to the first slot from this one on that uses the heap. */
         private void enter(int from) {
-            slot = from + (heap - from & heaps.size() - 1);
+            slot = from + ((heap - from) & (heaps.size() - 1));
             stores.rewind();
         }
 

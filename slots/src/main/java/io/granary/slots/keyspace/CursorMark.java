@@ -66,8 +66,8 @@ public final class CursorMark {
 
         /** The bits of the mark. */
         private long markMask() {
-            return lowest(countFrom()) & -1L << markFrom()
-                    | lowest(slotBits + spareBits) & -1L << slotBits + lowerCountBits;
+            return (lowest(countFrom()) & -1L << markFrom())
+                    | (lowest(slotBits + spareBits) & -1L << (slotBits + lowerCountBits));
         }
 
         /** The bits of the slot and the position, without those that the mark and the count have taken. */
@@ -88,7 +88,7 @@ public final class CursorMark {
     /** The mark of this process. Its upper part is never 0, as in the cursors of releases without marks. */
     private long mark(Layout layout) {
         long upper = Long.remainderUnsigned(random, lowest(layout.countFrom() - layout.markFrom())) + 1;
-        long lower = random * ODD_BITS >>> Long.SIZE - CURSOR_BITS & lowest(layout.markFrom());
+        long lower = (random * ODD_BITS) >>> (Long.SIZE - CURSOR_BITS) & lowest(layout.markFrom());
         return (upper << layout.markFrom() | lower) & layout.markMask();
     }
 
@@ -118,7 +118,7 @@ public final class CursorMark {
         }
         boolean again = before != 0 && !isOwn(before, layout) && !isWorn(before, layout);
         long counts = again ? counted(before, layout) : before;
-        return place | mark(layout) | counts & ~layout.markMask() & ~layout.placeMask() & lowest(CURSOR_BITS);
+        return place | mark(layout) | (counts & ~layout.markMask() & ~layout.placeMask() & lowest(CURSOR_BITS));
     }
 
     /** The place that a client's cursor stands for; 0, the beginning, if it has another mark. */

@@ -49,8 +49,8 @@ public final class Demand {
 
     @Override
     public boolean equals(Object other) {
-        return this == other || other instanceof Demand demand && hash == demand.hash && type == demand.type
-                && endsWithoutValue == demand.endsWithoutValue && Objects.equals(terms, demand.terms) && keys.equals(demand.keys);
+        return this == other || (other instanceof Demand demand && hash == demand.hash && type == demand.type
+                && endsWithoutValue == demand.endsWithoutValue && Objects.equals(terms, demand.terms) && keys.equals(demand.keys));
     }
 
     @Override

@@ -93,7 +93,7 @@ public final class ExpirySearch {
             }
             living = removed ? 0 : living + Math.max(1, sample.size());
             readInVain[group] = removed ? 0 : readInVain[group] + sample.cost();
-            if (living > VISITS_MAX * sample.population() || left <= 0 && readInVain[group] > PAID_KEYS_MAX) {
+            if (living > VISITS_MAX * sample.population() || (left <= 0 && readInVain[group] > PAID_KEYS_MAX)) {
                 balances[group] = 0;
                 break;
             }

@@ -133,7 +133,7 @@ public final class FieldDeadlines {
 
     private void followTable() {
         int buckets = store.table().buckets;
-        if (buckets >= 2L * BUCKETS_PER_RANGE * ranges && ranges < RANGES_MAX || buckets < ranges) {
+        if ((buckets >= 2L * BUCKETS_PER_RANGE * ranges && ranges < RANGES_MAX) || buckets < ranges) {
             resize(Math.min(RANGES_MAX, Integer.highestOneBit(Math.max(1, buckets / BUCKETS_PER_RANGE))));
         }
     }

@@ -120,7 +120,7 @@ public final class FlushedKeys {
         long excess = bytes() - mostBytes;
         // half of the tables go at once, because each call looks at all of them
         int surplus = count.get() > TABLES_MAX ? count.get() - TABLES_MAX / 2 : 0;
-        if (excess <= 0 && surplus == 0 || !grown && mostBytes >= limitBytes) {
+        if ((excess <= 0 && surplus == 0) || (!grown && mostBytes >= limitBytes)) {
             return;
         }
         grown = false;

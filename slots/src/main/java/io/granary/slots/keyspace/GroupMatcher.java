@@ -43,7 +43,7 @@ final class GroupMatcher {
             lengths[i] = prefix.length;
             prefixes[i] = Layouts.nativeCopy(prefix);
             words[i] = firstWord(prefixes[i], 0, prefix.length);
-            masks[i] = prefix.length >= Long.BYTES ? -1 : (1L << prefix.length * Byte.SIZE) - 1;
+            masks[i] = prefix.length >= Long.BYTES ? -1 : (1L << (prefix.length * Byte.SIZE)) - 1;
             databases[i] = groups.get(owners.get(i)).database();
             numbers[i] = groupNumbers[owners.get(i)];
         }
@@ -66,7 +66,7 @@ final class GroupMatcher {
     private static long firstWord(MemorySegment bytes, long offset, int length) {
         long word = 0;
         for (int i = Math.min(length, Long.BYTES) - 1; i >= 0; i--) {
-            word = word << Byte.SIZE | getByte(bytes, offset + i) & 0xFF;
+            word = word << Byte.SIZE | (getByte(bytes, offset + i) & 0xFF);
         }
         return word;
     }

@@ -8,6 +8,13 @@ package io.granary.slots.keyspace;
  * <p>The clock is that of LRU, and each use sets it ahead by a period of 2^21 seconds (24 days). So a new key needs no special clock, and
  * the idle times stay valid when the policy replaces LRU. A key that is idle for a whole period loses a use, and its idle time begins
  * again. The idle time of a key without uses wraps around after five periods.
+ *
+ * <pre>
+ *        3 bits            21 bits
+ * +----------------+--------------------------+
+ * | period + uses  | second within the period |
+ * +----------------+--------------------------+
+ * </pre>
  */
 public final class HitsClock {
 
@@ -37,7 +44,7 @@ public final class HitsClock {
 
     /** The clock after an access in the second of an LRU clock. */
     public static int accessed(int clock, int lruClock) {
-        boolean sameSecond = (clock - lruClock & PERIOD - 1) == 0;
+        boolean sameSecond = ((clock - lruClock) & (PERIOD - 1)) == 0;
         return sameSecond ? clock : withUses(lruClock, usesAtAge(age(clock, lruClock)) + 1);
     }
 
@@ -51,12 +58,12 @@ public final class HitsClock {
     }
 
     private static int withUses(int lruClock, int uses) {
-        return lruClock + Math.min(uses, USES_MAX) * PERIOD & MASK;
+        return (lruClock + Math.min(uses, USES_MAX) * PERIOD) & MASK;
     }
 
     /** The seconds from a clock to the latest possible access. They are negative if the key has uses. */
     private static int age(int clock, int lruClock) {
-        return (lruClock + LEAD_SECONDS - clock + USES_MAX * PERIOD & MASK) - USES_MAX * PERIOD;
+        return ((lruClock + LEAD_SECONDS - clock + USES_MAX * PERIOD) & MASK) - USES_MAX * PERIOD;
     }
 
     private static int usesAtAge(int age) {

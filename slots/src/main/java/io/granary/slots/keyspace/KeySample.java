@@ -170,7 +170,7 @@ final class KeySample {
         SlotTable table = table(bucket);
         for (int i = 0; entries[bucket] == 0 && i < Math.min(gapMax, table.buckets); i++) {
             long next = position(table.nextBucketFrom(position(bucketPlaces[bucket])));
-            bucketPlaces[bucket] = bucketPlaces[bucket] & -SlotTable.END | next;
+            bucketPlaces[bucket] = (bucketPlaces[bucket] & -SlotTable.END) | next;
             addresses[bucket] = readable(table.bucketAt(next));
             entries[bucket] = entries(addresses[bucket]);
             passed++;
@@ -179,7 +179,7 @@ final class KeySample {
 
     private void addRecords(int bucket) {
         SlotTable table = table(bucket);
-        for (int bits = entries[bucket] & (1 << table.entriesOfBucket()) - 1; bits != 0; bits &= bits - 1) {
+        for (int bits = entries[bucket] & ((1 << table.entriesOfBucket()) - 1); bits != 0; bits &= bits - 1) {
             places[size] = bucketPlaces[bucket];
             records[size++] = readable(table.record(addresses[bucket], Integer.numberOfTrailingZeros(bits)));
         }
@@ -230,15 +230,15 @@ final class KeySample {
     }
 
     int slot(long place) {
-        return (int) (place >>> Integer.SIZE) & (1 << slotBits) - 1;
+        return (int) (place >>> Integer.SIZE) & ((1 << slotBits) - 1);
     }
 
     private int database(long place) {
-        return (int) (place >>> Integer.SIZE + slotBits);
+        return (int) (place >>> (Integer.SIZE + slotBits));
     }
 
     private static long position(long place) {
-        return place & SlotTable.END - 1;
+        return place & (SlotTable.END - 1);
     }
 
     /**

@@ -219,7 +219,7 @@ public final class MemoryGroups {
     private void add(int slot, int group, int counter, long delta) {
         AtomicLongArray all = counters;
         if (all != null) {
-            all.getAndAdd(((slot & PARTS - 1) * NUMBERS + group) * LINE + counter, delta);
+            all.getAndAdd(((slot & (PARTS - 1)) * NUMBERS + group) * LINE + counter, delta);
         }
     }
 

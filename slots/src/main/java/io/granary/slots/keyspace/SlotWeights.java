@@ -49,7 +49,7 @@ final class SlotWeights {
     boolean serve(Database database) {
         long changed = totals.keys.changes() - changes;
         return database.totals() == totals
-                && (changed == 0 || changed <= sum / CHANGED_DIVISOR && inexactChoices.incrementAndGet() <= INEXACT_CHOICES_MAX);
+                && (changed == 0 || (changed <= sum / CHANGED_DIVISOR && inexactChoices.incrementAndGet() <= INEXACT_CHOICES_MAX));
     }
 
     boolean isEmpty() {

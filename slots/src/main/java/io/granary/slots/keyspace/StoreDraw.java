@@ -36,7 +36,7 @@ final class StoreDraw {
 
     /** The next store, as {@code database * slots + slot}. */
     int next(RandomGenerator random) {
-        int at = (int) (Integer.toUnsignedLong(random.nextInt()) * left >>> Integer.SIZE);
+        int at = (int) ((Integer.toUnsignedLong(random.nextInt()) * left) >>> Integer.SIZE);
         int chosen = choices[at];
         choices[at] = choices[--left];
         return chosen;
@@ -87,7 +87,7 @@ final class StoreDraw {
     /** The slot after the last one of a database that may be chosen. */
     private int end(int index) {
         Database database = keyspace.database(index);
-        return keyspace.isCopy(index) || onlyExpiring && !database.mayExpire() ? 0 : database.end();
+        return keyspace.isCopy(index) || (onlyExpiring && !database.mayExpire()) ? 0 : database.end();
     }
 
     long keys(Database database, int slot) {

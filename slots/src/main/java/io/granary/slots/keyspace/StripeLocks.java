@@ -30,7 +30,7 @@ final class StripeLocks {
     }
 
     StripeLock ofSlot(int slot) {
-        return locks[slot & locks.length - 1];
+        return locks[slot & (locks.length - 1)];
     }
 
     LockingPermit permit() {

@@ -67,7 +67,7 @@ public final class ListCursor {
 
     private boolean next(PlaceTree list) {
         // the constructor has already found the first element
-        if (next < 0 || current > 0 && !(backwards ? list.previous() : list.next())) {
+        if (next < 0 || (current > 0 && !(backwards ? list.previous() : list.next()))) {
             return false;
         }
         current++;

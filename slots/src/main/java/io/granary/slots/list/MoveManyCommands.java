@@ -68,7 +68,7 @@ public final class MoveManyCommands {
         }
         exactly = options && call.is(optionsArg, "EXACTLY");
         together = options && call.is(optionsArg + 2, "BULK");
-        if (options && !exactly && !call.is(optionsArg, "COUNT") || options && !together && !call.is(optionsArg + 2, "OBO")) {
+        if ((options && !exactly && !call.is(optionsArg, "COUNT")) || (options && !together && !call.is(optionsArg + 2, "OBO"))) {
             throw Errors.SYNTAX;
         }
         countMax = options ? Arguments.atLeast(1, call.request(), optionsArg + 1, "count should be greater than 0") : 1;
@@ -91,7 +91,7 @@ public final class MoveManyCommands {
     /** Moves the elements and replies them. Returns false, without a reply, if there are not enough. */
     private boolean run() {
         ListValue source = ListValue.toWrite(call, SOURCE);
-        if (source == null || exactly && source.size() < countMax) {
+        if (source == null || (exactly && source.size() < countMax)) {
             return false;
         }
         long targetRecord = call.lookupWrite(TARGET);

@@ -213,7 +213,7 @@ public final class MemberExpiryCommands {
     /** Reports the call for the members before an argument. Replicas do not get the expired ones, because they would keep them for ever. */
     private void endPersist(SlotCall call, ExpiringMembers members, int end) {
         call.alsoChanged(call.store(), 1, family.event("persist"));
-        if (!call.recording() || end == call.argc() && !members.mayHaveExpired(call.nowMs())) {
+        if (!call.recording() || (end == call.argc() && !members.mayHaveExpired(call.nowMs()))) {
             return;
         }
         Request request = call.request();

@@ -26,11 +26,11 @@ final class HugePageGaps {
     HugePageGaps(NativeMemory memory, int pages) {
         this.memory = memory;
         int log = HUGE_PAGE_LOG - PageTable.PAGE_LOG;
-        while (pages - 1 >>> log >= AREAS_MAX) {
+        while ((pages - 1) >>> log >= AREAS_MAX) {
             log++;
         }
         areaLog = log;
-        missing = new short[(pages - 1 >>> log) + 1];
+        missing = new short[((pages - 1) >>> log) + 1];
     }
 
     /** Notes that some pages of one huge page were given back. An area without any memory has no gaps. */
@@ -45,7 +45,7 @@ final class HugePageGaps {
         int end = page + pages;
         for (int area = page >>> areaLog; area << areaLog < end; area++) {
             if (missing[area] > 0) {
-                int filled = Math.min(end, area + 1 << areaLog) - Math.max(page, area << areaLog);
+                int filled = Math.min(end, (area + 1) << areaLog) - Math.max(page, area << areaLog);
                 set(area, Math.max(0, missing[area] - filled));
             }
         }

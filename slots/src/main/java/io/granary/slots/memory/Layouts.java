@@ -41,14 +41,14 @@ public final class Layouts {
     private static long lastWord(MemorySegment bytes, long offset) {
         long word = 0;
         for (long at = bytes.byteSize() - 1; at >= offset; at--) {
-            word = word << Byte.SIZE | getByte(bytes, at) & 0xFF;
+            word = word << Byte.SIZE | (getByte(bytes, at) & 0xFF);
         }
         return word;
     }
 
     public static boolean equal(MemorySegment one, long oneOffset, MemorySegment other, long otherOffset, int length) {
         if (length < 8) {
-            return ((word(one, oneOffset) ^ word(other, otherOffset)) & ~(-1L << Byte.SIZE * length)) == 0;
+            return ((word(one, oneOffset) ^ word(other, otherOffset)) & ~(-1L << (Byte.SIZE * length))) == 0;
         }
         int last = length - 8;
         for (int i = 0; i < last; i += 8) {
@@ -71,7 +71,7 @@ public final class Layouts {
                 return Long.compareUnsigned(Long.reverseBytes(a), Long.reverseBytes(b));
             }
         }
-        long rest = ~(-1L << Byte.SIZE * (common - i));
+        long rest = ~(-1L << (Byte.SIZE * (common - i)));
         long a = word(one, oneOffset + i) & rest;
         long b = word(other, otherOffset + i) & rest;
         return a != b ? Long.compareUnsigned(Long.reverseBytes(a), Long.reverseBytes(b)) : Integer.compare(oneLength, otherLength);

@@ -30,7 +30,7 @@ public final class MappedMemory {
      * Gives the whole steps between two offsets of an allocation back. Returns where the last of them ends; {@code from} if there is none.
      */
     public static long release(MemorySegment allocation, long from, long to) {
-        long first = from + STEP_BYTES - 1 & -STEP_BYTES;
+        long first = (from + STEP_BYTES - 1) & -STEP_BYTES;
         long end = to & -STEP_BYTES;
         if (first >= end) {
             return from;

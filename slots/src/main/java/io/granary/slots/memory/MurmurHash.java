@@ -18,15 +18,15 @@ public final class MurmurHash {
 
     /** MurmurHash64A. */
     public static long of(MemorySegment bytes, long offset, long length, long seed) {
-        long hash = seed ^ length * FACTOR;
+        long hash = seed ^ (length * FACTOR);
         long words = length & -Long.BYTES;
         for (long i = 0; i < words; i += Long.BYTES) {
             long word = getLong(bytes, offset + i) * FACTOR;
-            hash = (hash ^ (word ^ word >>> SHIFT) * FACTOR) * FACTOR;
+            hash = (hash ^ ((word ^ word >>> SHIFT) * FACTOR)) * FACTOR;
         }
         if (words < length) {
             for (long i = words; i < length; i++) {
-                hash ^= (long) (getByte(bytes, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
+                hash ^= (long) (getByte(bytes, offset + i) & BYTE_MASK) << (Byte.SIZE * (i - words));
             }
             hash *= FACTOR;
         }
@@ -40,11 +40,11 @@ public final class MurmurHash {
         int words = length & -Integer.BYTES;
         for (int i = 0; i < words; i += Integer.BYTES) {
             int word = getInt(bytes, offset + i) * SHORT_FACTOR;
-            hash = hash * SHORT_FACTOR ^ (word ^ word >>> SHORT_SHIFT) * SHORT_FACTOR;
+            hash = (hash * SHORT_FACTOR) ^ ((word ^ word >>> SHORT_SHIFT) * SHORT_FACTOR);
         }
         if (words < length) {
             for (int i = words; i < length; i++) {
-                hash ^= (getByte(bytes, offset + i) & BYTE_MASK) << Byte.SIZE * (i - words);
+                hash ^= (getByte(bytes, offset + i) & BYTE_MASK) << (Byte.SIZE * (i - words));
             }
             hash *= SHORT_FACTOR;
         }

@@ -13,7 +13,7 @@ public final class Reference {
     /** The binary logarithm of the unit. Each allocation begins at a multiple of the unit. */
     public static final int UNIT_LOG = 3;
 
-    private static final long MASK = (1L << BYTES * Byte.SIZE) - 1;
+    private static final long MASK = (1L << (BYTES * Byte.SIZE)) - 1;
 
     private Reference() {}
 
@@ -24,6 +24,6 @@ public final class Reference {
 
     public static void write(MemorySegment memory, long place, long address) {
         setInt(memory, place, (int) (address >>> UNIT_LOG));
-        setByte(memory, place + Integer.BYTES, (byte) (address >>> UNIT_LOG + Integer.SIZE));
+        setByte(memory, place + Integer.BYTES, (byte) (address >>> (UNIT_LOG + Integer.SIZE)));
     }
 }

@@ -120,8 +120,8 @@ public final class DoubleParser {
      */
     public static double parseStrictly(MemorySegment bytes, long offset, int length) {
         double value = parse(bytes, offset, length);
-        boolean outOfRange = Double.isInfinite(value) && hasDigit(bytes, offset, length, '0')
-                || value == 0 && hasDigit(bytes, offset, length, '1');
+        boolean outOfRange = (Double.isInfinite(value) && hasDigit(bytes, offset, length, '0'))
+                || (value == 0 && hasDigit(bytes, offset, length, '1'));
         return length == 0 || outOfRange || SPACE.indexOf(getByte(bytes, offset)) >= 0 ? Double.NaN : value;
     }
 

@@ -74,7 +74,7 @@ public final class IntegerSet {
         int low = 0;
         int high = count(memory, set) - 1;
         while (low <= high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             long found = get(memory, set, width, middle);
             if (found == value) {
                 return middle;
@@ -107,7 +107,7 @@ public final class IntegerSet {
         }
         int width = width(memory, set);
         long count = Integer.toUnsignedLong(count(memory, set));
-        if (width != Short.BYTES && width != Integer.BYTES && width != Long.BYTES || HEADER_BYTES + count * width != length) {
+        if ((width != Short.BYTES && width != Integer.BYTES && width != Long.BYTES) || HEADER_BYTES + count * width != length) {
             return false;
         }
         for (int i = 1; i < count; i++) {

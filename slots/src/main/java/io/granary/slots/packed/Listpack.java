@@ -198,7 +198,7 @@ public final class Listpack {
 
     public static boolean isInteger(MemorySegment memory, long element) {
         int first = getByte(memory, element) & 0xFF;
-        return first < 0x80 || first >= 0xC0 && first < 0xE0 || first > STRING_32;
+        return first < 0x80 || (first >= 0xC0 && first < 0xE0) || first > STRING_32;
     }
 
     /** The value of an element that is an integer. */
@@ -208,12 +208,12 @@ public final class Listpack {
             return first;
         }
         if (first < 0xE0) {
-            int value = (first & 0x1F) << 8 | getByte(memory, element + 1) & 0xFF;
+            int value = (first & 0x1F) << 8 | (getByte(memory, element + 1) & 0xFF);
             return value < INTEGER_13_LIMIT ? value : value - 2 * INTEGER_13_LIMIT;
         }
         return switch (first) {
             case INTEGER_16 -> getShort(memory, element + 1);
-            case INTEGER_24 -> getShort(memory, element + 1) & 0xFFFF | getByte(memory, element + 3) << 16;
+            case INTEGER_24 -> (getShort(memory, element + 1) & 0xFFFF) | getByte(memory, element + 3) << 16;
             case INTEGER_32 -> getInt(memory, element + 1);
             default -> getLong(memory, element + 1);
         };
@@ -234,7 +234,7 @@ public final class Listpack {
         }
         return first == STRING_32
                 ? getInt(memory, element + 1)
-                : (first & 0xF) << 8 | getByte(memory, element + 1) & 0xFF;
+                : (first & 0xF) << 8 | (getByte(memory, element + 1) & 0xFF);
     }
 
     /** The length of the longest element, with integers as text. */
@@ -383,7 +383,7 @@ public final class Listpack {
         switch (data) {
             case 1 -> setByte(memory, element, (byte) value);
             case 2 -> {
-                setByte(memory, element, (byte) (0xC0 | value >> 8 & 0x1F));
+                setByte(memory, element, (byte) (0xC0 | (value >> 8 & 0x1F)));
                 setByte(memory, element + 1, (byte) value);
             }
             case 3 -> {
@@ -410,7 +410,7 @@ public final class Listpack {
     private static long writeLength(long dataBytes, MemorySegment memory, long at) {
         int groups = lengthBytes(dataBytes);
         for (int i = 0; i < groups; i++) {
-            int group = (int) (dataBytes >>> 7 * (groups - 1 - i)) & 0x7F;
+            int group = (int) (dataBytes >>> (7 * (groups - 1 - i))) & 0x7F;
             setByte(memory, at + i, (byte) (i == 0 ? group : group | 0x80));
         }
         return at + groups;
@@ -468,7 +468,7 @@ public final class Listpack {
             if (group < 0 != i > 0) {
                 return -1;
             }
-            told = told << 7 | group & 0x7F;
+            told = told << 7 | (group & 0x7F);
         }
         return told == bytes ? element + bytes + groups : -1;
     }

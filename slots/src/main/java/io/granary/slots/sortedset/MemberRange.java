@@ -98,7 +98,7 @@ sealed interface MemberRange {
         private static void check(Request request, int arg) {
             int length = request.length(arg);
             int first = length == 0 ? 0 : getByte(request.bytes(), request.offset(arg));
-            if (first != '(' && first != '[' && (length != 1 || first != '+' && first != '-')) {
+            if (first != '(' && first != '[' && (length != 1 || (first != '+' && first != '-'))) {
                 throw REFUSAL;
             }
         }

@@ -44,8 +44,8 @@ final class PackedOrder {
         }
         long lastScore = Listpack.previous(memory, end);
         double last = PackedScore.read(memory, lastScore);
-        return last < score || last == score
-                && compare(new PackedElement(), memory, Listpack.previous(memory, lastScore), member, offset, length) < 0;
+        return last < score || (last == score
+                && compare(new PackedElement(), memory, Listpack.previous(memory, lastScore), member, offset, length) < 0);
     }
 
     private static int compare(
@@ -73,9 +73,9 @@ final class PackedOrder {
         int low = 0;
         int high = places.length;
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             double other = score(middle);
-            if (other < score || orEqual && other == score) {
+            if (other < score || (orEqual && other == score)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -102,9 +102,9 @@ final class PackedOrder {
         int low = 0;
         int high = places.length;
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             double other = score(middle);
-            if (other < score || other == score && compare(middle, member, offset, length) < 0) {
+            if (other < score || (other == score && compare(middle, member, offset, length) < 0)) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -108,7 +108,7 @@ final class RangeQuery {
 
     /** Whether a replica may select other members, because it has another encoding or version. */
     boolean isAmbiguous(SortedSetValue set) {
-        return by != By.RANK && offset < 0 || by == By.MEMBER && !set.hasOneScore();
+        return (by != By.RANK && offset < 0) || (by == By.MEMBER && !set.hasOneScore());
     }
 
     /** Finds the members in a set. Returns a cursor in front of the first one. */

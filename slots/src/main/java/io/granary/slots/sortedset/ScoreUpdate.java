@@ -98,7 +98,7 @@ public final class ScoreUpdate {
         if (isImpossible()) {
             throw Errors.err("XX and NX options at the same time are not compatible");
         }
-        if (onlyNew && (onlyGreater || onlyLess) || onlyGreater && onlyLess) {
+        if ((onlyNew && (onlyGreater || onlyLess)) || (onlyGreater && onlyLess)) {
             throw Errors.err("GT, LT, and/or NX options at the same time are not compatible");
         }
         if (increments && arguments > 2) {
@@ -174,7 +174,7 @@ public final class ScoreUpdate {
         if (Double.isNaN(after)) {
             throw NOT_A_NUMBER;
         }
-        if (onlyLess && after >= before || onlyGreater && after <= before) {
+        if ((onlyLess && after >= before) || (onlyGreater && after <= before)) {
             return;
         }
         if (after != before) {

@@ -230,7 +230,7 @@ public abstract class ScoredMembers implements ExpiringMembers {
         double last = Double.NaN;
         for (long invisible : hidden()) {
             double next = scoreAmongAll(invisible);
-            if (next != last && (next < than || orEqual && next == than) && countBelow(next, true) == countBelow(next, false)) {
+            if (next != last && (next < than || (orEqual && next == than)) && countBelow(next, true) == countBelow(next, false)) {
                 different--;
             }
             last = next;
@@ -268,10 +268,10 @@ public abstract class ScoredMembers implements ExpiringMembers {
         long low = 0;
         long high = packed == null ? members().size() : Listpack.count(memory, start()) / PackedOrder.STEP;
         while (low < high) {
-            long middle = low + high >>> 1;
+            long middle = (low + high) >>> 1;
             int difference = packed == null
                     ? compareInTree(middle, member, offset, length) : packed.compare((int) middle, member, offset, length);
-            if (difference < 0 || orEqual && difference == 0) {
+            if (difference < 0 || (orEqual && difference == 0)) {
                 low = middle + 1;
             } else {
                 high = middle;

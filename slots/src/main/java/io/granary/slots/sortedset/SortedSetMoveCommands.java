@@ -161,7 +161,7 @@ public final class SortedSetMoveCommands {
         try (MemberMove move = new MemberMove(call, source)) {
             for (int i = first; i < call.argc(); i++) {
                 member.read(request.bytes(), request.offset(i), request.length(i));
-                boolean wanted = !onlyNew && !onlyPresent || move.targetHas(member) == onlyPresent;
+                boolean wanted = (!onlyNew && !onlyPresent) || move.targetHas(member) == onlyPresent;
                 if (wanted && source.find(member.bytes(), member.offset(), member.length())) {
                     move.move(member, source.score(), source.expiryMs());
                 }

@@ -51,7 +51,7 @@ public final class SortedSetRandomCommands {
             return;
         }
         long count = Arguments.signedCount(call.request(), 2);
-        if (call.argc() > 4 || call.argc() == 4 && !call.is(3, "WITHSCORES")) {
+        if (call.argc() > 4 || (call.argc() == 4 && !call.is(3, "WITHSCORES"))) {
             throw Errors.SYNTAX;
         }
         boolean withScores = call.argc() == 4;

@@ -206,7 +206,7 @@ final class NodeWriter {
                 boolean nodeFields = (flags & EntryCursor.NODE_FIELDS) != 0;
                 int own = nodeFields ? fields : (int) Listpack.integer(memory, Listpack.skip(memory, at, ENTRY_ELEMENTS));
                 long next = Listpack.skip(memory, at, elements(own, nodeFields) + 1);
-                if ((flags & EntryCursor.DELETED) == 0 || at == firstEntry && hasMasterId(at)) {
+                if ((flags & EntryCursor.DELETED) == 0 || (at == firstEntry && hasMasterId(at))) {
                     kept.append(memory, at, next - at);
                     deleted += flags & EntryCursor.DELETED;
                 }

@@ -103,7 +103,7 @@ final class NumberedNames {
     private int freeNumber() {
         int last = tree.seekBefore(-1, -1, -1, -1) ? tree.first() : STREAM;
         int number = last + 1;
-        while (number == STREAM || last == -1 && tree.find(number, FACTS, 0, 0)) {
+        while (number == STREAM || (last == -1 && tree.find(number, FACTS, 0, 0))) {
             number++;
         }
         return number;

@@ -45,7 +45,7 @@ final class ReadProgress {
     /** The number of entries up to an ID that the stream ever had, or {@link ConsumerGroup#UNKNOWN}. */
     long upTo(StreamId id) {
         int toLast = id.compareTo(lastId);
-        if (added == 0 || toLast == 0 || length == 0 && toLast < 0) {
+        if (added == 0 || toLast == 0 || (length == 0 && toLast < 0)) {
             return added;
         }
         if (toLast < 0 && (maxDeletedId.equals(StreamId.MIN) || firstId.isAfter(maxDeletedId))) {
@@ -60,7 +60,7 @@ final class ReadProgress {
     /** Replies how many entries a group has not read yet, or null if this is unknown. */
     void replyLag(SlotCall call, ConsumerGroup group) {
         StreamId last = group.lastId();
-        if (length == 0 || firstId.isAfter(last) && firstId.isAfter(maxDeletedId)) {
+        if (length == 0 || (firstId.isAfter(last) && firstId.isAfter(maxDeletedId))) {
             call.reply().integer(length);
             return;
         }

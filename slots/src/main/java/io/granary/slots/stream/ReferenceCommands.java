@@ -58,7 +58,7 @@ public final class ReferenceCommands {
         StreamValue stream = acknowledges ? StreamValue.toRead(call, KEY) : StreamValue.toWrite(call, KEY);
         DeletionOptions options = DeletionOptions.parse(call, acknowledges ? GROUP + 1 : KEY + 1);
         ConsumerGroup group = acknowledges ? GroupArguments.find(call, stream, GROUP) : null;
-        if (stream == null || acknowledges && group == null) {
+        if (stream == null || (acknowledges && group == null)) {
             call.reply().array(options.ids());
             for (int i = 0; i < options.ids(); i++) {
                 call.reply().integer(NOT_FOUND);

@@ -97,7 +97,7 @@ public final class ReleaseCommand {
         for (int i = 0; i < ids; i++) {
             StreamId id = StreamId.parseStrictly(call.request(), firstId + i, 0);
             boolean isPending = pending.find(group.number(), id.ms(), id.sequence());
-            if (isPending || force && entries.find(id.ms(), id.sequence())) {
+            if (isPending || (force && entries.find(id.ms(), id.sequence()))) {
                 group.release(id, deliveriesAfter(isPending ? pending.deliveries() : 0));
                 effects.released(pending, group.lastId());
                 call.changedMany(1);

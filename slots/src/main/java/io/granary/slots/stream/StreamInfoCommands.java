@@ -140,8 +140,8 @@ public final class StreamInfoCommands {
     private static void stream(SlotCall call) {
         StreamValue stream = toRead(call);
         boolean full = call.argc() > OPTIONS;
-        if (full && (call.argc() != OPTIONS + 1 && call.argc() != OPTIONS + 3 || !call.is(OPTIONS, "FULL"))
-                || call.argc() == OPTIONS + 3 && !call.is(OPTIONS + 1, "COUNT")) {
+        if ((full && ((call.argc() != OPTIONS + 1 && call.argc() != OPTIONS + 3) || !call.is(OPTIONS, "FULL")))
+                || (call.argc() == OPTIONS + 3 && !call.is(OPTIONS + 1, "COUNT"))) {
             throw Errors.subcommandSyntax(call.request());
         }
         long given = call.argc() == OPTIONS + 3 ? call.integerArg(OPTIONS + 2) : DEFAULT_COUNT;

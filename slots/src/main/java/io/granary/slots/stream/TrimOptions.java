@@ -109,7 +109,7 @@ final class TrimOptions {
             }
         } else if (references == null && DeletionOptions.references(call, at) != null) {
             references = DeletionOptions.references(call, at);
-        } else if (add && (more && call.is(at, "IDMPAUTO") || at + 2 < call.argc() && call.is(at, "IDMP"))) {
+        } else if (add && ((more && call.is(at, "IDMPAUTO")) || (at + 2 < call.argc() && call.is(at, "IDMP")))) {
             parseProducer(call.is(at, "IDMP"));
         } else if (add && call.is(at, "NOMKSTREAM")) {
             noMakeStream = true;

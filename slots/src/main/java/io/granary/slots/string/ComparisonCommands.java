@@ -62,7 +62,7 @@ public final class ComparisonCommands {
         if (record == SlotStore.NONE && call.argc() == 2) {
             call.absent(1);
         }
-        if (record == SlotStore.NONE || call.argc() == 4 && !holds(call, record)) {
+        if (record == SlotStore.NONE || (call.argc() == 4 && !holds(call, record))) {
             call.reply().integer(0);
         } else {
             delete(call, record);

@@ -200,7 +200,7 @@ public final class IncrexCommand {
         ExtendedDouble upper = bound(upperArg, "UBOUND");
         ExtendedDouble sum = before.plus(increment);
         boolean tooHigh = sum == null ? increment.compareTo(ExtendedDouble.ZERO) >= 0 : upper != null && sum.compareTo(upper) > 0;
-        if (sum == null || tooHigh || lower != null && sum.compareTo(lower) < 0) {
+        if (sum == null || tooHigh || (lower != null && sum.compareTo(lower) < 0)) {
             if (!saturates) {
                 replyFloats(before, ExtendedDouble.ZERO);
                 return;

@@ -70,7 +70,7 @@ public final class LcsCommand {
     private static void lcs(SlotCall call) {
         long first = call.lookupRead(1);
         long second = call.lookupRead(2);
-        if (first != SlotStore.NONE && !call.isString(first) || second != SlotStore.NONE && !call.isString(second)) {
+        if ((first != SlotStore.NONE && !call.isString(first)) || (second != SlotStore.NONE && !call.isString(second))) {
             throw NO_STRINGS;
         }
         Options options = Options.parse(call);

@@ -69,10 +69,10 @@ public final class Xxh3 {
         if (length >= 4) {
             long first = getInt(bytes, offset);
             long last = Integer.toUnsignedLong(getInt(bytes, offset + length - 4));
-            long hash = last + (first << 32) ^ secret(8) ^ secret(16);
+            long hash = (last + (first << 32)) ^ secret(8) ^ secret(16);
             hash ^= Long.rotateLeft(hash, 49) ^ Long.rotateLeft(hash, 24);
             hash *= PRIME_MX2;
-            hash = (hash ^ (hash >>> 35) + length) * PRIME_MX2;
+            hash = (hash ^ ((hash >>> 35) + length)) * PRIME_MX2;
             return hash ^ hash >>> 28;
         }
         if (length == 0) {
@@ -150,7 +150,7 @@ public final class Xxh3 {
 
     /** The XOR of both halves of the 128-bit product. */
     private static long foldedProduct(long a, long b) {
-        return a * b ^ Math.unsignedMultiplyHigh(a, b);
+        return (a * b) ^ Math.unsignedMultiplyHigh(a, b);
     }
 
     private static long avalanche(long value) {

@@ -221,7 +221,7 @@ public abstract class BlockTree extends TreeNodes {
         long bytes = heap.capacity(from);
         long copied = allocate(bytes);
         Segments.copy(memory, from, memory, copied, bytes);
-        Cell.flags(memory, copied, Cell.flags(memory, from) & ~(Cell.MARK | Cell.LEFT) | head.mark());
+        Cell.flags(memory, copied, (Cell.flags(memory, from) & ~(Cell.MARK | Cell.LEFT)) | head.mark());
         return copied;
     }
 

@@ -55,11 +55,11 @@ final class FieldLayout {
     /** The header of an entry as one number: expiry flag, tag, length of the field, and length of the value or 0. */
     static int header(MemorySegment memory, long entry, int form) {
         int word = getInt(memory, entry);
-        return form == FIELD ? word & 0xFFFFFF : form == MEMBER ? word & 0xFFFF : word & 0xFF | IN_CELL << 8;
+        return form == FIELD ? word & 0xFFFFFF : form == MEMBER ? word & 0xFFFF : (word & 0xFF) | IN_CELL << 8;
     }
 
     static int header(long hash, int fieldLength, int valueLength, boolean expires) {
-        return (int) hash & TAG_MASK | stored(fieldLength) << 8 | stored(valueLength) << 16 | (expires ? EXPIRES : 0);
+        return ((int) hash & TAG_MASK) | stored(fieldLength) << 8 | stored(valueLength) << 16 | (expires ? EXPIRES : 0);
     }
 
     private static int stored(int length) {
@@ -108,7 +108,7 @@ final class FieldLayout {
     /** The expiry as unix time in milliseconds. The entry must have an expiry. */
     static long expiryMs(MemorySegment memory, long entry, int form) {
         long start = entry + form;
-        return getInt(memory, start) & 0xFFFFFFFFL | (getShort(memory, start + 4) & 0xFFFFL) << 32;
+        return (getInt(memory, start) & 0xFFFFFFFFL) | (getShort(memory, start + 4) & 0xFFFFL) << 32;
     }
 
     static void expiryMs(MemorySegment memory, long entry, int form, long expiryMs) {

@@ -157,7 +157,7 @@ public final class FieldTree extends ExpiringTree {
      */
     public long scan(long cursor, long count, Consumer<FieldEntry> visitor) {
         long left = count;
-        long position = cursor & END - 1;
+        long position = cursor & (END - 1);
         do {
             descend(position);
             left -= leafElements();
@@ -315,7 +315,7 @@ public final class FieldTree extends ExpiringTree {
     public void setExpiry(long expiryMs) {
         boolean before = entry.expiryMs() != FieldEntry.NO_EXPIRY;
         boolean after = expiryMs != FieldEntry.NO_EXPIRY;
-        int header = entry.header & ~FieldLayout.EXPIRES | (after ? FieldLayout.EXPIRES : 0);
+        int header = (entry.header & ~FieldLayout.EXPIRES) | (after ? FieldLayout.EXPIRES : 0);
         int start = form;
         int removed = FieldLayout.fieldStart(entry.header, form) - start;
         int added = FieldLayout.fieldStart(header, form) - start;

@@ -150,11 +150,11 @@ abstract class HashedTree extends BlockTree {
 
     /** 0 for an entry of the left leaf, and 1 for one of the right leaf. The processor could not predict a branch. */
     private int side(int index, long separator) {
-        return (int) (separator - 1 - (entries[index] >>> POSITION_SHIFT) >>> Long.SIZE - 1);
+        return (int) ((separator - 1 - (entries[index] >>> POSITION_SHIFT)) >>> (Long.SIZE - 1));
     }
 
     private int entryBytes(int index) {
-        return (int) entries[index] & (1 << POSITION_SHIFT) - 1;
+        return (int) entries[index] & ((1 << POSITION_SHIFT) - 1);
     }
 
     private void distribute(int count, long separator, long left, long right) {

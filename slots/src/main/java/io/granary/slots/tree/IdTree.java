@@ -137,7 +137,7 @@ public final class IdTree extends SequenceTree {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
             while (low < high) {
-                int middle = low + high + 1 >>> 1;
+                int middle = (low + high + 1) >>> 1;
                 if (compare(entry(leaf, middle) + Node.KEY, ms, sequence) <= 0) {
                     low = middle;
                 } else {

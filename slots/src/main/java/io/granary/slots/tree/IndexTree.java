@@ -124,7 +124,7 @@ public final class IndexTree extends BlockTree {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
             while (low < high) {
-                int middle = low + high + 1 >>> 1;
+                int middle = (low + high + 1) >>> 1;
                 if (Long.compareUnsigned(getLong(memory, entry(leaf, middle) + Node.KEY), index) <= 0) {
                     low = middle;
                 } else {

@@ -91,7 +91,7 @@ final class KeyedEntry {
     // -- numbers
 
     private static long number(MemorySegment memory, long at, int bytes) {
-        return bytes == 0 ? 0 : getLong(memory, at) & -1L >>> Long.SIZE - bytes * Byte.SIZE;
+        return bytes == 0 ? 0 : getLong(memory, at) & -1L >>> (Long.SIZE - bytes * Byte.SIZE);
     }
 
     static int first(MemorySegment memory, long entry, int sizes) {
@@ -137,7 +137,7 @@ final class KeyedEntry {
 
     private static long write(MemorySegment memory, long at, long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
-            setByte(memory, at + i, (byte) (number >>> i * Byte.SIZE));
+            setByte(memory, at + i, (byte) (number >>> (i * Byte.SIZE)));
         }
         return at + bytes;
     }

@@ -89,7 +89,7 @@ public final class KeyedTree extends BlockTree {
 
     /** Finds the first entry with this key or a greater one; returns false if there is none. */
     public boolean seek(int first, int second, long ms, long sequence) {
-        return find(first, second, ms, sequence) || !isAbsent() && (at < leafEnd() || nextWithEntry());
+        return find(first, second, ms, sequence) || (!isAbsent() && (at < leafEnd() || nextWithEntry()));
     }
 
     /** Finds the last entry with a smaller key; returns false if there is none. */
@@ -149,7 +149,7 @@ public final class KeyedTree extends BlockTree {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
             while (low < high) {
-                int middle = low + high + 1 >>> 1;
+                int middle = (low + high + 1) >>> 1;
                 if (compareKey(entry(leaf, middle) + Node.KEY, first, second, ms, sequence) <= 0) {
                     low = middle;
                 } else {

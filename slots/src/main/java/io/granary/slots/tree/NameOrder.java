@@ -91,7 +91,7 @@ public final class NameOrder extends BlockTree {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
             while (low < high) {
-                int middle = low + high + 1 >>> 1;
+                int middle = (low + high + 1) >>> 1;
                 if (compare(first(entry(leaf, middle), height - level - 1), name, offset, length) <= 0) {
                     low = middle;
                 } else {
@@ -119,7 +119,7 @@ public final class NameOrder extends BlockTree {
         int low = 0;
         int high = (int) (leafEnd() - start) / Integer.BYTES;
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             int order = compare(getInt(memory, start + (long) middle * Integer.BYTES), name, offset, length);
             if (order == 0) {
                 at = start + (long) middle * Integer.BYTES;

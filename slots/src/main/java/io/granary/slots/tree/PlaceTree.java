@@ -48,7 +48,7 @@ public final class PlaceTree extends SequenceTree {
     /** Sets the limits for leaves from {@code list-max-listpack-size}. */
     public void limit(int listpackSize) {
         leafEntriesMax = listpackSize >= 0 ? Math.max(1, listpackSize) : Integer.MAX_VALUE;
-        leafBytesMax = listpackSize >= 0 ? SAFE_LIMIT_BYTES : LEAST_LIMIT_BYTES << Math.min(-listpackSize, LIMITS) - 1;
+        leafBytesMax = listpackSize >= 0 ? SAFE_LIMIT_BYTES : LEAST_LIMIT_BYTES << (Math.min(-listpackSize, LIMITS) - 1);
     }
 
     /**
@@ -57,7 +57,7 @@ public final class PlaceTree extends SequenceTree {
      */
     public void growOneLeaf() {
         leafEntriesMax = Integer.MAX_VALUE;
-        leafBytesMax = LEAST_LIMIT_BYTES << LIMITS - 1;
+        leafBytesMax = LEAST_LIMIT_BYTES << (LIMITS - 1);
     }
 
     @Override
@@ -233,7 +233,7 @@ public final class PlaceTree extends SequenceTree {
 
     private boolean fits(long size) {
         long elements = leafElements();
-        return elements == 0 || elements < leafEntriesMax && used(memory, leaf) + size <= leafBytesMax;
+        return elements == 0 || (elements < leafEntriesMax && used(memory, leaf) + size <= leafBytesMax);
     }
 
     /**

@@ -51,9 +51,9 @@ abstract class ScoreOrder extends CountedScores {
         int low = 0;
         int high = Node.children(memory, node);
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             double key = key(node, middle);
-            if (key < score || orEqual && key == score) {
+            if (key < score || (orEqual && key == score)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -83,9 +83,9 @@ abstract class ScoreOrder extends CountedScores {
         int low = 0;
         int high = leafCount();
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             double at = ScoreEntry.score(memory, entryAt(middle));
-            if (at < score || orEqual && at == score) {
+            if (at < score || (orEqual && at == score)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -123,7 +123,7 @@ abstract class ScoreOrder extends CountedScores {
         int low = 0;
         int high = leafCount();
         while (low < high) {
-            int middle = low + high >>> 1;
+            int middle = (low + high) >>> 1;
             if (compare(entryAt(middle), score, member, offset, length) < 0) {
                 low = middle + 1;
             } else {
@@ -141,7 +141,7 @@ abstract class ScoreOrder extends CountedScores {
         }
         int high = keysBelow(node, score, true) - 1;
         while (low < high) {
-            int middle = low + high + 1 >>> 1;
+            int middle = (low + high + 1) >>> 1;
             if (compare(firstEntry(level, node, middle), score, member, offset, length) <= 0) {
                 low = middle;
             } else {

@@ -136,7 +136,7 @@ public final class ScoreTree extends ScoreOrder {
     /** As {@link FieldTree#scan}. */
     public long scan(long cursor, long count, Consumer<ScoreEntry> visitor) {
         scanned.shortenTo(0);
-        long next = cursor & HashedTree.END - 1;
+        long next = cursor & (HashedTree.END - 1);
         do {
             next = members.scan(next, scanned);
         } while (next != 0 && scanned.size() < count);
@@ -255,7 +255,8 @@ public final class ScoreTree extends ScoreOrder {
         double score = PackedScore.read(bytes, packedScore);
         MemorySegment name = member.read(bytes, element).bytes();
         boolean before = score < MemberCell.score(memory, cell)
-                || score == MemberCell.score(memory, cell) && MemberCell.compare(memory, cell, name, member.offset(), member.length()) > 0;
+                || (score == MemberCell.score(memory, cell)
+                        && MemberCell.compare(memory, cell, name, member.offset(), member.length()) > 0);
         if (!before || PackedScore.expires(bytes, packedScore)) {
             return 0;
         }

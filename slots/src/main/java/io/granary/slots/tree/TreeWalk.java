@@ -133,7 +133,7 @@ public final class TreeWalk {
             if ((Cell.flags(memory, cell) & Cell.LEFT) != 0) {
                 read.set(left++, cell);
             } else {
-                Cell.flags(memory, cell, Cell.flags(memory, cell) & ~Cell.MARK | mark);
+                Cell.flags(memory, cell, (Cell.flags(memory, cell) & ~Cell.MARK) | mark);
             }
         }
         read.shortenTo(left);

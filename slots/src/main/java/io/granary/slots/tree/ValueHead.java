@@ -233,7 +233,7 @@ public final class ValueHead {
 
     /** Gives all cells of the value to the snapshot. */
     void cut() {
-        state(state() ^ Cell.MARK | NOTED);
+        state((state() ^ Cell.MARK) | NOTED);
     }
 
     /** Called when the snapshot has passed all cells of the value. */

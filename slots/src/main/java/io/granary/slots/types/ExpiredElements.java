@@ -188,7 +188,7 @@ public final class ExpiredElements {
         store.fieldDeadlines().takeEarliest(record -> {
             ValueKind kind = kinds.of(store, record);
             // a fault in the removal would end the node. The check of a large value would take too long
-            if (store.notes().isDamaged(record) || !store.isLarge(record) && ValueCheck.marksDamage(kind, store, record)) {
+            if (store.notes().isDamaged(record) || (!store.isLarge(record) && ValueCheck.marksDamage(kind, store, record))) {
                 return;
             }
             ExpiringValue value = kind.expiring(store, record, trees);

@@ -288,7 +288,7 @@ class LargeValuesTest {
         try (Fixture fixture = new Fixture(clustered, DATABASES)) {
             Run run = new Run(fixture, seed);
             // a seed may need more operations until each of these events has happened
-            for (int i = 0; i < OPERATIONS || i < 20 * OPERATIONS && (run.completed == 0 || run.aborted == 0 || run.evicted == 0); i++) {
+            for (int i = 0; i < OPERATIONS || (i < 20 * OPERATIONS && (run.completed == 0 || run.aborted == 0 || run.evicted == 0)); i++) {
                 try {
                     run.operate();
                 } catch (AssertionError | RuntimeException e) {

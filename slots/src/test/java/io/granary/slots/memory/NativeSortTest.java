@@ -42,7 +42,7 @@ class NativeSortTest {
     @Test
     void aRunInEitherDirectionIsSorted() {
         long[] ascending = LongStream.range(0, 1000).map(i -> i << 32).toArray();
-        long[] descending = LongStream.range(0, 1000).map(i -> 999 - i << 32).toArray();
+        long[] descending = LongStream.range(0, 1000).map(i -> (999 - i) << 32).toArray();
         assertThat(sorted(ascending)).isEqualTo(ascending);
         assertThat(sorted(descending)).isEqualTo(ascending);
     }

@@ -129,7 +129,7 @@ class PageAllocatorTest {
 
     /** Whether the memory at an address is a part of a huge page (Documentation/admin-guide/mm/pagemap.rst of Linux). Needs root. */
     private static boolean isInHugePage(long address) throws IOException {
-        long frame = word("/proc/self/pagemap", address / new SystemMemory().pageBytes()) & (1L << 55) - 1;
+        long frame = word("/proc/self/pagemap", address / new SystemMemory().pageBytes()) & ((1L << 55) - 1);
         assertThat(frame).as("the number of the page frame, which only root sees").isPositive();
         return (word("/proc/kpageflags", frame) & 1L << 22) != 0;
     }

@@ -82,7 +82,7 @@ public final class SampleValues {
         send(connection, prefix, requests("/sample-values-redis-8.txt"));
         // each request packs a whole container again, so a few requests set many bits
         connection.askAll(IntStream.range(0, BITMAP_WORDS).mapToObj(i -> CommandLine.split(
-                "BITFIELD %sbitmap:large SET u63 %d %d".formatted(prefix, i * 800, i * 0x9E3779B97F4A7C15L >>> 1))).toList());
+                "BITFIELD %sbitmap:large SET u63 %d %d".formatted(prefix, i * 800, (i * 0x9E3779B97F4A7C15L) >>> 1))).toList());
         connection.ask("PEXPIREAT", prefix + "bitmap:large", "32503680000000");
         connection.ask("CONFIG", "SET", "bitmap-default-roaring", "no");
         connection.askAll(IntStream.range(0, LARGE).mapToObj(i -> CommandLine.split(

@@ -245,7 +245,7 @@ final class ScoreTreeModel extends TreeModel {
             assertThat(tree.entry().score()).isGreaterThanOrEqualTo(orEqual ? score + 1 : score);
         }
         assertThat(tree.differentBelow(score, orEqual)).isEqualTo(byScore.stream().mapToDouble(Member::score)
-                .filter(other -> other < score || orEqual && other == score).distinct().count());
+                .filter(other -> other < score || (orEqual && other == score)).distinct().count());
         if (scores == 1) {
             long lower = tree.countBelow(bytes(name), 0, name.length(), orEqual);
             assertThat(lower).isEqualTo(byScore.headSet(new Member(name, -5), orEqual).size());

@@ -108,7 +108,7 @@ public final class TreeCheck {
         require(head.isNoted() || Cell.flags(memory, cell) == head.mark(), "a cell still belongs to a snapshot");
         leaves += height == 0 ? 1 : 0;
         Sum sum = height > 0 ? node(cell, height, from, to) : hash == null ? null : leaf(cell, from, to);
-        require(sum == null || sum.elements == elements || height == 0 && kind == TreeKind.STREAM, "a number of elements is wrong");
+        require(sum == null || sum.elements == elements || (height == 0 && kind == TreeKind.STREAM), "a number of elements is wrong");
         return sum;
     }
 
@@ -139,7 +139,7 @@ public final class TreeCheck {
         } else if (hasScores) {
             double lowest = ScoreEntry.score(memory, at + Integer.BYTES);
             double highest = ScoreEntry.score(memory, at + Integer.BYTES + Double.BYTES);
-            require(below == null || unsigned(at) == below.different && lowest == below.lowest && highest == below.highest,
+            require(below == null || (unsigned(at) == below.different && lowest == below.lowest && highest == below.highest),
                     "a summary of scores is wrong");
             ofNode.addScores(unsigned(at), lowest, highest);
         }
@@ -179,12 +179,12 @@ public final class TreeCheck {
         for (; at < end; at = next(at, end)) {
             long[] key = read(at, sum);
             // Equal scores may be on both sides of a key.
-            require(key.length == 0 || Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) < (hasScores ? 1 : 0),
+            require(key.length == 0 || (Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) < (hasScores ? 1 : 0)),
                     "an element is outside of the keys of its leaf");
             sum.elements++;
         }
         boolean isListpack = kind == TreeKind.LIST || kind == TreeKind.INDEXED || kind == TreeKind.STREAM;
-        require(at == end && (!isListpack || end - leaf < heap.capacity(leaf) && Listpack.isEnd(memory, end)), "a leaf has a wrong end");
+        require(at == end && (!isListpack || (end - leaf < heap.capacity(leaf) && Listpack.isEnd(memory, end))), "a leaf has a wrong end");
         return sum;
     }
 

@@ -141,7 +141,7 @@ public final class ClusterPromise {
         // a node before 0.3 does not tell its kind of quorum
         boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
         return survey.replicasOf(primary).stream()
-                .filter(replica -> counted(primary) < 0 || replica.isGranary() && (!zones || isInOtherZone(replica, primary))).toList();
+                .filter(replica -> counted(primary) < 0 || (replica.isGranary() && (!zones || isInOtherZone(replica, primary)))).toList();
     }
 
     private long inSync(NodeReport primary) {

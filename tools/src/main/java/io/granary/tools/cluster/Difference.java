@@ -113,7 +113,7 @@ public record Difference(String item, List<Address> nodes) {
                 }
             }
             Replies.map(connection.call("CONFIG", "GET", "*")).forEach((name, value) -> {
-                if (name.equals(DIRECTIVE) || parts.contains("settings") && SharedDirectives.areShared(name)) {
+                if (name.equals(DIRECTIVE) || (parts.contains("settings") && SharedDirectives.areShared(name))) {
                     items.put(SETTING + name, value.text());
                 }
             });

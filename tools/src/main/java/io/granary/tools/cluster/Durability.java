@@ -33,7 +33,7 @@ enum Durability {
     /** Whether the settings of a node are known to give less than this. */
     boolean exceeds(NodeReport node) {
         Durability other = of(node);
-        boolean known = other == MEMORY || other != STARTING && !node.info().text(FIELD).isEmpty();
+        boolean known = other == MEMORY || (other != STARTING && !node.info().text(FIELD).isEmpty());
         return known && this != STARTING && compareTo(other) > 0;
     }
 }

@@ -59,8 +59,8 @@ final class NodeFindings {
     /** Each node repeats which nodes are down, and which slots lack an owner therefore. {@link Checkup} says it once. */
     private boolean isToldOtherwise(NodeReport node, NodeProblem problem) {
         return problem.is(KEYS_FLUSHED) || problem.is(SLOT_OPEN)
-                || problem.is(NODE_UNREACHABLE) && survey.involved(problem).stream().noneMatch(NodeReport::runs)
-                || (problem.is(SHARD_FAILED) || problem.is(SLOTS_UNOWNED)) && node.ok();
+                || (problem.is(NODE_UNREACHABLE) && survey.involved(problem).stream().noneMatch(NodeReport::runs))
+                || ((problem.is(SHARD_FAILED) || problem.is(SLOTS_UNOWNED)) && node.ok());
     }
 
     private void add(Statement statement, List<Complaint> complaints) {
@@ -81,8 +81,8 @@ final class NodeFindings {
         NodeProblem problem = complaint.problem();
         SlotSet own = problem.slots().and(complaint.node().slots());
         boolean holdsCommands = problem.is(ProblemCode.PAUSED) && !complaint.node().reachable();
-        if (holdsCommands && !survey.down().isEmpty()
-                || problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty())) {
+        if ((holdsCommands && !survey.down().isEmpty())
+                || (problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty()))) {
             // the node does not run the commands that replace or remove other nodes
             return Urgency.LOCKED_OUT;
         }
@@ -113,7 +113,7 @@ final class NodeFindings {
         if (!node.reachable()) {
             return Kind.NODE_DOWN;
         }
-        if (problem.code().equals(Guesses.STATE_FAIL) || problem.isOneOf(OF_CLUSTER_STATE) && !node.ok()) {
+        if (problem.code().equals(Guesses.STATE_FAIL) || (problem.isOneOf(OF_CLUSTER_STATE) && !node.ok())) {
             return Kind.STATE_FAIL;
         }
         return switch (problem.known()) {

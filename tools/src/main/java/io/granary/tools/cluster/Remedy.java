@@ -49,8 +49,8 @@ public record Remedy(Action action, List<?> subjects, List<Complaint> causes, St
 
     /** Whether an operator who has read the earlier remedy learns nothing from this one. One command closes slots and assigns them. */
     boolean repeats(Remedy earlier) {
-        return action != Action.OWN && action == earlier.action && subjects.equals(earlier.subjects)
-                || action == Action.ASSIGN_SLOTS && earlier.action == Action.CLOSE_SLOTS;
+        return (action != Action.OWN && action == earlier.action && subjects.equals(earlier.subjects))
+                || (action == Action.ASSIGN_SLOTS && earlier.action == Action.CLOSE_SLOTS);
     }
 
     /** The text as a part of another sentence. */

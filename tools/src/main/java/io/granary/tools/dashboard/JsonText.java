@@ -13,7 +13,7 @@ final class JsonText {
     /** The text with a line for each element, if it is a JSON object or array; any other text stays as it is. */
     static String indented(String text) {
         String json = text.strip();
-        if (!json.startsWith("{") && !json.startsWith("[") || !isJson(json)) {
+        if ((!json.startsWith("{") && !json.startsWith("[")) || !isJson(json)) {
             return text;
         }
         StringBuilder out = new StringBuilder(json.length() * 2);

@@ -89,6 +89,6 @@ final class Latencies {
             }
             before += counts[i];
         }
-        return USEC_OF_FIRST_CLASS * (1L << CLASSES - 1);
+        return USEC_OF_FIRST_CLASS * (1L << (CLASSES - 1));
     }
 }

@@ -60,7 +60,7 @@ final class ReadableText {
         characters.codePoints().forEach(each -> {
             if (each == '\\') {
                 text.append(lines ? "\\" : "\\\\");
-            } else if (lines && (each == '\n' || each == '\t') || isVisible(each)) {
+            } else if ((lines && (each == '\n' || each == '\t')) || isVisible(each)) {
                 text.appendCodePoint(each);
             } else {
                 text.append(switch (each) {

@@ -57,8 +57,8 @@ final class Visitors {
     private static boolean isFromElsewhere(Headers headers) {
         String site = headers.getFirst("Sec-Fetch-Site");
         String origin = headers.getFirst("Origin");
-        return origin != null && !origin.equals("http://" + headers.getFirst("Host"))
-                || site != null && !site.equals("same-origin") && !site.equals("none");
+        return (origin != null && !origin.equals("http://" + headers.getFirst("Host")))
+                || (site != null && !site.equals("same-origin") && !site.equals("none"));
     }
 
     /** Takes the same time for every wrong text. */

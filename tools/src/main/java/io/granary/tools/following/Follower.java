@@ -206,7 +206,7 @@ public final class Follower implements AutoCloseable {
             try {
                 return call(nodes.get(i % nodes.size()), request.toArray()).text();
             } catch (IOException failure) {
-                if (failure instanceof ErrorReply refusal && isFinal(refusal) || i >= nodes.size() && deadline.passed()) {
+                if ((failure instanceof ErrorReply refusal && isFinal(refusal)) || (i >= nodes.size() && deadline.passed())) {
                     throw failure;
                 }
                 Deadline.inMs(20).await(() -> false);

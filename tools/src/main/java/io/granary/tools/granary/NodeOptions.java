@@ -32,9 +32,9 @@ final class NodeOptions {
 
     /** The named node in the form of an argument behind the command. */
     String text() {
-        Usage.require(spec, uri == null || host == null && port == null, "-u excludes -h and -p");
+        Usage.require(spec, uri == null || (host == null && port == null), "-u excludes -h and -p");
         Usage.require(spec, uri == null || RedisUri.isUri(uri), "-u takes redis://HOST:PORT, not " + uri);
-        Usage.require(spec, port == null || port >= 1 && port <= 65535, "-p must be in 1..65535");
+        Usage.require(spec, port == null || (port >= 1 && port <= 65535), "-p must be in 1..65535");
         return uri != null ? uri : new Address(
                 host == null ? Address.LOOPBACK : host, port == null ? RedisUri.DEFAULT_PORT : port).toString();
     }

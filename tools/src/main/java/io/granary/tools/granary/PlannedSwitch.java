@@ -62,7 +62,7 @@ final class PlannedSwitch {
         Deadline undecided = Deadline.inSeconds(UNDECIDED_SECONDS);
         options.deadline().await(() -> {
             PairState now = pair();
-            return now.isActive() || undecided.passed() && now.otherState().equals("active");
+            return now.isActive() || (undecided.passed() && now.otherState().equals("active"));
         });
         PairState last = pair();
         if (!last.isActive()) {

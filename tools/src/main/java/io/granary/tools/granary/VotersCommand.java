@@ -49,7 +49,7 @@ final class VotersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Usage.require(options.spec(), !owners || names == null && !force, "--owners goes with neither --set nor --force");
+        Usage.require(options.spec(), !owners || (names == null && !force), "--owners goes with neither --set nor --force");
         Survey survey = changed(options.cluster(node).members());
         ClusterVoters voters = survey.voters();
         boolean ok = voters.isMajority(NodeReport::runs);

@@ -28,7 +28,7 @@ class LinksTest {
         for (Path page : pages) {
             LINK.matcher(textOf(page)).results().forEach(link -> {
                 Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1)).normalize();
-                if (!Files.exists(target) || link.group(2) != null && !headings(target).contains(link.group(2))) {
+                if (!Files.exists(target) || (link.group(2) != null && !headings(target).contains(link.group(2)))) {
                     broken.add(REPOSITORY.relativize(page) + ": " + link.group());
                 }
             });

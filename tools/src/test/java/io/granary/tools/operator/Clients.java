@@ -221,7 +221,7 @@ final class Clients {
     }
 
     private boolean hasLostAShard(int slot) {
-        return firstShardOf(slot).stream().allMatch(site::isLost) || moving.contains(slot) && target.stream().allMatch(site::isLost);
+        return firstShardOf(slot).stream().allMatch(site::isLost) || (moving.contains(slot) && target.stream().allMatch(site::isLost));
     }
 
     private List<SimulatedServer> firstShardOf(int slot) {

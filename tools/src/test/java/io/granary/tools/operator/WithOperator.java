@@ -95,7 +95,7 @@ abstract class WithOperator {
         }
         // a node that holds all commands does not tell that it has a standalone port
         return claim.equals(experience)
-                || status.contains("delays all commands") && new Experience(claim.unserved(), claim.readOnly(), false).equals(experience);
+                || (status.contains("delays all commands") && new Experience(claim.unserved(), claim.readOnly(), false).equals(experience));
     }
 
     private static Experience claim(String line) {

@@ -137,7 +137,7 @@ public final class CheckedLoad implements AutoCloseable {
 
         private boolean isLatest(@Nullable String text) {
             int held = text == null ? 0 : Integer.parseInt(text);
-            return held == last(acknowledged) || held > last(acknowledged) && uncertain.contains(held);
+            return held == last(acknowledged) || (held > last(acknowledged) && uncertain.contains(held));
         }
 
         private boolean isCount(@Nullable String text) {

@@ -48,7 +48,7 @@ final class LimitedGroups implements AutoCloseable {
     List<String> imitated() throws IOException {
         Path group = Files.createTempDirectory(folder, "group");
         Files.writeString(group.resolve("memory.high"), limitBytes + "\n");
-        return List.of("env", "GRANARY_HEAP=" + (limitBytes / 4 >> 20) + "m",
+        return List.of("env", "GRANARY_HEAP=" + ((limitBytes / 4) >> 20) + "m",
                 "JAVA_OPTS=-XX:CICompilerCount=2 -XX:FreqInlineSize=100 -XX:-UseTransparentHugePages -Dgranary.control-group=" + group);
     }
 

@@ -96,7 +96,7 @@ final class ProxiedConnection {
         }
         holeForward |= fate == Network.Fate.DROP && forward;
         holeBackward |= fate == Network.Fate.DROP && !forward;
-        return fate == Network.Fate.DROP && length >= 0 || network.awaitPassage(from, to);
+        return (fate == Network.Fate.DROP && length >= 0) || network.awaitPassage(from, to);
     }
 
     private void recognize(byte[] piece, int length) {

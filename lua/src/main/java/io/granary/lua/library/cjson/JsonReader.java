@@ -119,7 +119,7 @@ final class JsonReader {
         int digit = peek(at) == '-' ? at + 1 : at;
         if (peek(digit) == '0') {
             int second = peek(digit + 1);
-            return (second | 0x20) == 'x' || second >= '0' && second <= '9';
+            return (second | 0x20) == 'x' || (second >= '0' && second <= '9');
         }
         return peek(at) == '+' || isWord(digit, "inf") || isWord(digit, "nan");
     }

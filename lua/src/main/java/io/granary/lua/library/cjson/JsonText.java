@@ -94,7 +94,7 @@ final class JsonText {
     }
 
     private void appendTail(int character) {
-        text.append(0x80 | character & 0x3F);
+        text.append(0x80 | (character & 0x3F));
     }
 
     LuaString toLuaString() {

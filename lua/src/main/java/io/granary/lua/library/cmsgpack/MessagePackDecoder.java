@@ -63,11 +63,11 @@ final class MessagePackDecoder {
             case 0xc3 -> true;
             case 0xca -> (double) Float.intBitsToFloat((int) unsigned(4));
             case 0xcb -> Double.longBitsToDouble(unsigned(8));
-            case 0xcc, 0xcd, 0xce, 0xcf -> (double) unsigned(1 << type - 0xcc);
-            case 0xd0, 0xd1, 0xd2, 0xd3 -> (double) signed(1 << type - 0xd0);
-            case 0xd9, 0xda, 0xdb -> string(unsigned(1 << type - 0xd9));
-            case 0xdc, 0xdd -> array(unsigned(2 << type - 0xdc));
-            case 0xde, 0xdf -> map(unsigned(2 << type - 0xde));
+            case 0xcc, 0xcd, 0xce, 0xcf -> (double) unsigned(1 << (type - 0xcc));
+            case 0xd0, 0xd1, 0xd2, 0xd3 -> (double) signed(1 << (type - 0xd0));
+            case 0xd9, 0xda, 0xdb -> string(unsigned(1 << (type - 0xd9)));
+            case 0xdc, 0xdd -> array(unsigned(2 << (type - 0xdc)));
+            case 0xde, 0xdf -> map(unsigned(2 << (type - 0xde)));
             default -> throw call.error("Bad data format in input.");
         };
     }
@@ -83,7 +83,7 @@ final class MessagePackDecoder {
         }
         long value = 0;
         for (int end = at + bytes; at < end; at++) {
-            value = value << 8 | packed[at] & 0xff;
+            value = value << 8 | (packed[at] & 0xff);
         }
         return value;
     }

@@ -103,7 +103,7 @@ final class MessagePackEncoder {
     }
 
     private static boolean fits(long integer, int bits) {
-        return integer < 0 ? integer >= -1L << bits - 1 : integer >>> bits == 0;
+        return integer < 0 ? integer >= -1L << (bits - 1) : integer >>> bits == 0;
     }
 
     private void appendTable(LuaTable table, int level) {

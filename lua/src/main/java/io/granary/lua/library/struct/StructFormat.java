@@ -107,7 +107,7 @@ final class StructFormat {
             return 0;
         }
         int unit = Math.min(size, alignment);
-        return unit - ((int) position & unit - 1) & unit - 1;
+        return (unit - ((int) position & (unit - 1))) & (unit - 1);
     }
 
     /** Applies an option that changes a setting and stands for no value. */

@@ -72,7 +72,7 @@ final class StructPacker {
     private void appendInteger(long bits, int size) {
         for (int i = 0; i < size; i++) {
             int index = format.isBigEndian() ? size - 1 - i : i;
-            packed.append(index < Long.BYTES ? (int) (bits >>> Byte.SIZE * index) : 0);
+            packed.append(index < Long.BYTES ? (int) (bits >>> (Byte.SIZE * index)) : 0);
         }
     }
 

@@ -79,17 +79,17 @@ final class StructUnpacker {
         long bits = 0;
         for (int i = 0; i < size; i++) {
             int index = format.isBigEndian() ? i : size - 1 - i;
-            bits = bits << Byte.SIZE | data[(int) position + index] & 0xff;
+            bits = bits << Byte.SIZE | (data[(int) position + index] & 0xff);
         }
         return bits;
     }
 
     private double toNumber(long bits) {
         if (format.isSigned()) {
-            long sign = -1L << format.size() * Byte.SIZE - 1;
+            long sign = -1L << (format.size() * Byte.SIZE - 1);
             return (bits & sign) == 0 ? bits : bits | sign;
         }
-        return bits >= 0 ? bits : (bits >>> 1 | bits & 1) * 2.0;
+        return bits >= 0 ? bits : (bits >>> 1 | (bits & 1)) * 2.0;
     }
 
     /** Removes the previous value from the results. It is the length of the string that follows. */

@@ -320,9 +320,9 @@ public final class Document {
     private static long tail(byte[] name) {
         long tail = 0;
         for (int i = name.length - 1; i >= Math.max(0, name.length - Long.BYTES); i--) {
-            tail = tail << Byte.SIZE | name[i] & 0xFF;
+            tail = tail << Byte.SIZE | (name[i] & 0xFF);
         }
-        return name.length < Long.BYTES ? tail << Long.SIZE - name.length * Byte.SIZE : tail;
+        return name.length < Long.BYTES ? tail << (Long.SIZE - name.length * Byte.SIZE) : tail;
     }
 
     /** Whether a name is at a position. Names of one length usually differ in their last bytes, so these are compared first. */

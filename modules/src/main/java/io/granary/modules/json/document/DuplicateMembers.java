@@ -93,7 +93,7 @@ final class DuplicateMembers {
             if (names.get(LONG, entry) != 0) {
                 removed++;
             }
-            names.set(LONG, entry, hash & ~POSITION | at);
+            names.set(LONG, entry, (hash & ~POSITION) | at);
         }
         if (removed > 0) {
             keepLast(object, first, names, entries);
@@ -103,9 +103,9 @@ final class DuplicateMembers {
 
     /** The address of the entry with a member's name, or of the free entry for it. */
     private long entry(MemorySegment names, long entries, long hash, long at) {
-        for (long i = hash & entries - 1; ; i = i + 1 & entries - 1) {
+        for (long i = hash & (entries - 1); ; i = (i + 1) & (entries - 1)) {
             long entry = names.get(LONG, i * Long.BYTES);
-            if (entry == 0 || (entry ^ hash) >>> Integer.SIZE == 0 && isSameName(at, entry & POSITION)) {
+            if (entry == 0 || ((entry ^ hash) >>> Integer.SIZE == 0 && isSameName(at, entry & POSITION))) {
                 return i * Long.BYTES;
             }
         }

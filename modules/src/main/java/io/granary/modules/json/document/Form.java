@@ -95,6 +95,6 @@ public final class Form {
 
     /** The number of bytes that a signed number needs, from 1 to 8. */
     static int bytes(long number) {
-        return (Long.SIZE + 8 - Long.numberOfLeadingZeros(number ^ number >> Long.SIZE - 1)) / 8;
+        return (Long.SIZE + 8 - Long.numberOfLeadingZeros(number ^ number >> (Long.SIZE - 1))) / 8;
     }
 }

@@ -51,7 +51,7 @@ final class Numbers {
 
     static double unsignedToDouble(long bits) {
         // One more shift than necessary, with the lost bit kept: the sum is then rounded only once.
-        return bits >= 0 ? bits : (double) (bits >>> 1 | bits & 1) * 2;
+        return bits >= 0 ? bits : (double) (bits >>> 1 | (bits & 1)) * 2;
     }
 
     /** Adds a double to a document, as a decimal if it has few digits. */

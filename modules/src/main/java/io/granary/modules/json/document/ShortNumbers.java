@@ -48,7 +48,7 @@ final class ShortNumbers {
     }
 
     static boolean isKind(int kind) {
-        return kind == FLOATS || kind >= Byte.MIN_VALUE && kind < 0;
+        return kind == FLOATS || (kind >= Byte.MIN_VALUE && kind < 0);
     }
 
     // -- positions
@@ -76,7 +76,7 @@ final class ShortNumbers {
 
     /** The position after an element: that of the next one, or the usual one after the array. */
     static long next(long position) {
-        return (position >>> Integer.SIZE & COUNT_MAX - 1) == 0
+        return (position >>> Integer.SIZE & (COUNT_MAX - 1)) == 0
                 ? place(position) + Integer.BYTES : position - (1L << Integer.SIZE) + Integer.BYTES;
     }
 

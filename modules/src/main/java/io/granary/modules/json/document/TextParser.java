@@ -238,14 +238,14 @@ public final class TextParser {
         for (int next = peek(); isDigit(next); next = peek()) {
             int last = next - '0';
             fits &= Long.compareUnsigned(number, UNSIGNED_MAX_TENTH) < 0
-                    || number == UNSIGNED_MAX_TENTH && last <= UNSIGNED_MAX_LAST_DIGIT;
+                    || (number == UNSIGNED_MAX_TENTH && last <= UNSIGNED_MAX_LAST_DIGIT);
             number = number * 10 + last;
             at++;
         }
         int next = peek();
         if (next == '.' || next == 'e' || next == 'E') {
             fraction(first);
-        } else if (!fits || negative && (number < 0 && number != Long.MIN_VALUE || number == 0)) {
+        } else if (!fits || (negative && ((number < 0 && number != Long.MIN_VALUE) || number == 0))) {
             decimal(first);
         } else if (number < 0 && !negative) {
             out.unsigned(number);
@@ -308,7 +308,7 @@ public final class TextParser {
                 break;
             }
         }
-        if (i < at || digits == 0 && negative || count > Numbers.DIGITS_MAX) {
+        if (i < at || (digits == 0 && negative) || count > Numbers.DIGITS_MAX) {
             binary(first);
             return;
         }

@@ -216,7 +216,7 @@ public final class TextWriter {
             }
             for (long stop = Math.min(end, at + Long.BYTES); at < stop; at++) {
                 int next = bytes.get(BYTE, at);
-                if (next >= 0 && next < ' ' || next == '"' || next == '\\') {
+                if ((next >= 0 && next < ' ') || next == '"' || next == '\\') {
                     return at;
                 }
             }
@@ -226,9 +226,9 @@ public final class TextWriter {
 
     /** Whether one of eight bytes is below a space, a quotation mark or a backslash. Other bytes may be reported, too. */
     private static boolean mayNeedEscape(long word) {
-        long quotes = word ^ ONES * '"';
-        long slashes = word ^ ONES * '\\';
-        long found = (word - ONES * ' ') & ~word | (quotes - ONES) & ~quotes | (slashes - ONES) & ~slashes;
+        long quotes = word ^ (ONES * '"');
+        long slashes = word ^ (ONES * '\\');
+        long found = ((word - ONES * ' ') & ~word) | ((quotes - ONES) & ~quotes) | ((slashes - ONES) & ~slashes);
         return (found & HIGH_BITS) != 0;
     }
 

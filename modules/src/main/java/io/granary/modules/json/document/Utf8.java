@@ -36,7 +36,7 @@ final class Utf8 {
             if (next >> 6 != -2) {
                 return 0;
             }
-            character = character << 6 | next & 0x3F;
+            character = character << 6 | (next & 0x3F);
         }
         int least = length == 2 ? TWO_BYTES_MIN : length == 3 ? THREE_BYTES_MIN : FOUR_BYTES_MIN;
         boolean surrogate = character >= Character.MIN_SURROGATE && character <= Character.MAX_SURROGATE;

@@ -71,7 +71,7 @@ public final class Matches {
      */
     public boolean haveShortNumbers(Document document, boolean contents) {
         for (int i = 0; i < size; i++) {
-            if (document.isShort(values[i]) || contents && document.hasShortNumbers(values[i])) {
+            if (document.isShort(values[i]) || (contents && document.hasShortNumbers(values[i]))) {
                 return true;
             }
         }
@@ -146,7 +146,7 @@ public final class Matches {
         int kept = all.length;
         long last = -1;
         for (int i = all.length - 1; i >= 0; i--) {
-            if (last < 0 || values[all[i]] != last && !isWithin(all[i], last)) {
+            if (last < 0 || (values[all[i]] != last && !isWithin(all[i], last))) {
                 last = values[all[i]];
                 all[--kept] = all[i];
             }

@@ -172,8 +172,8 @@ public final class PathParser {
     }
 
     private static boolean isNameCharacter(int character) {
-        return character >= 'a' && character <= 'z' || character >= 'A' && character <= 'Z'
-                || character >= '0' && character <= '9' || character != END && NAME_CHARACTERS.indexOf(character) >= 0;
+        return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z')
+                || (character >= '0' && character <= '9') || (character != END && NAME_CHARACTERS.indexOf(character) >= 0);
     }
 
     private Step nameOrAll() {
@@ -205,7 +205,7 @@ public final class PathParser {
                 names.add(string());
             } while (take(','));
             step = new Step.Names(names);
-        } else if (next == ':' || next == '-' || next >= '0' && next <= '9') {
+        } else if (next == ':' || next == '-' || (next >= '0' && next <= '9')) {
             step = indexes();
         } else {
             throw unexpected("'*', '<number>[,<number>,...]', '<string>[,<string>,...]', ['start:end:steps'],"
@@ -250,7 +250,7 @@ public final class PathParser {
         while (peek() >= '0' && peek() <= '9') {
             at++;
         }
-        if (at == digits || at - digits > 1 && text[digits] == '0') {
+        if (at == digits || (at - digits > 1 && text[digits] == '0')) {
             throw unexpected("'<number>'");
         }
         BigInteger number = new BigInteger(new String(text, first, at - first, StandardCharsets.US_ASCII));
@@ -348,7 +348,7 @@ public final class PathParser {
         if (next == '"' || next == '\'') {
             byte[] string = string();
             into.string(Layouts.nativeCopy(string), 0, string.length);
-        } else if (next == '-' || next >= '0' && next <= '9') {
+        } else if (next == '-' || (next >= '0' && next <= '9')) {
             number(into);
         } else if (take("true")) {
             into.bool(true);

@@ -29,7 +29,7 @@ sealed interface Step {
 
     /** Whether the step takes at most one value. */
     default boolean isDefinite() {
-        return this instanceof Names names && names.names().size() == 1
-                || this instanceof Indexes indexes && indexes.indexes().length == 1;
+        return (this instanceof Names names && names.names().size() == 1)
+                || (this instanceof Indexes indexes && indexes.indexes().length == 1);
     }
 }

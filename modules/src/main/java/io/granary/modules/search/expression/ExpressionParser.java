@@ -66,7 +66,7 @@ final class ExpressionParser {
 
     /** The next character that is no space, or 0 at the end. */
     private char next() {
-        while (at < text.length() && (text.charAt(at) == ' ' || text.charAt(at) >= '\t' && text.charAt(at) <= '\r')) {
+        while (at < text.length() && (text.charAt(at) == ' ' || (text.charAt(at) >= '\t' && text.charAt(at) <= '\r'))) {
             at++;
         }
         return at < text.length() ? text.charAt(at) : 0;

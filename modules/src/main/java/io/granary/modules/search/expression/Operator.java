@@ -43,7 +43,7 @@ enum Operator {
 
     /** Whether the first operand alone decides the result, so that the second one need not have a value. */
     boolean isDecidedBy(Value first) {
-        return this == OR && first.isTrue() || this == AND && !first.isTrue();
+        return (this == OR && first.isTrue()) || (this == AND && !first.isTrue());
     }
 
     /** The operator of this precedence at a place of a text; null if there is none. */
@@ -75,6 +75,6 @@ enum Operator {
 
     /** As C's pow. In Java, a power of 1 or -1 with an infinite exponent is NaN instead of 1, and so is 1 to the power of NaN. */
     private static double power(double base, double exponent) {
-        return base == 1 || base == -1 && Double.isInfinite(exponent) ? 1 : StrictMath.pow(base, exponent);
+        return base == 1 || (base == -1 && Double.isInfinite(exponent)) ? 1 : StrictMath.pow(base, exponent);
     }
 }

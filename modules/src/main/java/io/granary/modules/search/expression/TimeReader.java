@@ -136,7 +136,7 @@ final class TimeReader {
     }
 
     private static boolean isSpace(char character) {
-        return character == ' ' || character >= '\t' && character <= '\r';
+        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 
     /** A number with at most so many digits; -1 if there is none between the two bounds. */
@@ -188,7 +188,7 @@ final class TimeReader {
         if (character('Z')) {
             return true;
         }
-        if (!character('+') && !character('-') || number(0, 23, 2) < 0) {
+        if ((!character('+') && !character('-')) || number(0, 23, 2) < 0) {
             return false;
         }
         character(':');

@@ -523,6 +523,6 @@ public final class KeyReader {
             return null;
         }
         long[] found = PathSearch.positions(document, source.path());
-        return found.length == 0 || found.length == 1 && document.type(found[0]) == JsonType.NULL ? null : found;
+        return found.length == 0 || (found.length == 1 && document.type(found[0]) == JsonType.NULL) ? null : found;
     }
 }

@@ -101,7 +101,7 @@ final class NumericIndex implements FieldIndex<double[]> {
         double least = includesMin ? min : Math.nextUp(min);
         double most = includesMax ? max : Math.nextDown(max);
         DocumentSet found = new DocumentSet(end);
-        if (!includesMin && min == Double.POSITIVE_INFINITY || !includesMax && max == Double.NEGATIVE_INFINITY) {
+        if ((!includesMin && min == Double.POSITIVE_INFINITY) || (!includesMax && max == Double.NEGATIVE_INFINITY)) {
             return found;
         }
         for (int document = alive.next(0); document < end; document = alive.next(document + 1)) {

@@ -99,7 +99,7 @@ final class TagIndex implements FieldIndex<List<String>> {
     }
 
     private static boolean isSpace(char character) {
-        return character == ' ' || character >= '\t' && character <= '\r';
+        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 
     private String folded(String tag) {

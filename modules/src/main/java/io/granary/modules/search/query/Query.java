@@ -154,7 +154,7 @@ public sealed interface Query {
         if (part instanceof Phrase phrase) {
             return new Phrase(phrase.fields, phrase.words, most, inOrder);
         }
-        if (most == Integer.MAX_VALUE && !inOrder || !(part instanceof And and)) {
+        if ((most == Integer.MAX_VALUE && !inOrder) || !(part instanceof And and)) {
             return part;
         }
         List<Word> words = and.placedWords();

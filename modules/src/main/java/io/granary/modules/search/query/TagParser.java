@@ -32,7 +32,7 @@ final class TagParser {
         }
         boolean anyBeginning = text.accept("*");
         boolean isParameter = anyBeginning ? text.isAtKnownParameter() : text.next() == '$';
-        String tag = text.next() == '"' || indexesEmpty && text.isAtEmptyText() ? text.quoted() : unquoted(text, isParameter);
+        String tag = text.next() == '"' || (indexesEmpty && text.isAtEmptyText()) ? text.quoted() : unquoted(text, isParameter);
         if (text.accept("*")) {
             return anyBeginning ? new Term.Contains(tag) : new Term.Prefix(tag);
         }

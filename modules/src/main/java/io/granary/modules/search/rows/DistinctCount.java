@@ -49,9 +49,9 @@ final class DistinctCount implements Reducer {
 
     /** The place of a hash, or the free one where it belongs. */
     private static int place(long[] table, long hash) {
-        int at = (int) (hash >>> 32) & table.length - 1;
+        int at = (int) (hash >>> 32) & (table.length - 1);
         while (table[at] != 0 && table[at] != hash) {
-            at = at + 1 & table.length - 1;
+            at = (at + 1) & (table.length - 1);
         }
         return at;
     }

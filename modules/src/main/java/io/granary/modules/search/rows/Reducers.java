@@ -113,7 +113,7 @@ final class Reducers {
         }
         boolean descending = arguments.size() == 4 && arguments.get(3).equalsIgnoreCase("DESC");
         if (!arguments.get(1).equalsIgnoreCase("BY") || arguments.size() == 2
-                || arguments.size() == 4 && !descending && !arguments.get(3).equalsIgnoreCase("ASC")) {
+                || (arguments.size() == 4 && !descending && !arguments.get(3).equalsIgnoreCase("ASC"))) {
             throw invalid(reduction);
         }
         int by = columns.applyAsInt(arguments.get(2));

@@ -119,7 +119,7 @@ public record Shape(List<double[]> rings) {
         int side4 = side(x1, y1, x2, y2, x4, y4);
         int side1 = side(x3, y3, x4, y4, x1, y1);
         int side2 = side(x3, y3, x4, y4, x2, y2);
-        return side3 * side4 < 0 && side1 * side2 < 0
+        return (side3 * side4 < 0 && side1 * side2 < 0)
                 || isOn(x3, y3, x1, y1, x2, y2) || isOn(x4, y4, x1, y1, x2, y2) || isOn(x1, y1, x3, y3, x4, y4)
                 || isOn(x2, y2, x3, y3, x4, y4);
     }

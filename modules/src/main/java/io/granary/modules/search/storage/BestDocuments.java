@@ -25,7 +25,7 @@ public final class BestDocuments {
     }
 
     private boolean isWorse(double key, int document, int than) {
-        return key > keys[than] || key == keys[than] && document > documents[than];
+        return key > keys[than] || (key == keys[than] && document > documents[than]);
     }
 
     /** Offers a document with its number, which is not NaN. */

@@ -24,7 +24,7 @@ public final class Column {
 
     /** The address of an entry, which {@link #make} has made. */
     public long at(int index) {
-        return parts[index >>> partLog] + (long) (index & (1 << partLog) - 1) * entryBytes;
+        return parts[index >>> partLog] + (long) (index & ((1 << partLog) - 1)) * entryBytes;
     }
 
     /** Makes sure that an entry exists. Returns its address. */

@@ -171,7 +171,7 @@ public final class Dictionary {
         int one = from;
         int other = middle;
         for (int at = from; at < end; at++) {
-            target[at] = other == end || one < middle && isBefore(source[one], source[other]) ? source[one++] : source[other++];
+            target[at] = other == end || (one < middle && isBefore(source[one], source[other])) ? source[one++] : source[other++];
         }
     }
 
@@ -193,7 +193,7 @@ public final class Dictionary {
     }
 
     private Table table(int hash) {
-        return tables.length == 1 ? tables[0] : tables[hash >>> Integer.SIZE - Byte.SIZE];
+        return tables.length == 1 ? tables[0] : tables[hash >>> (Integer.SIZE - Byte.SIZE)];
     }
 
     private boolean equal(int number, byte[] bytes, int hash) {
@@ -218,7 +218,7 @@ public final class Dictionary {
                 continue;
             }
             int hash = hash(number);
-            Table part = parts[hash >>> Integer.SIZE - Byte.SIZE];
+            Table part = parts[hash >>> (Integer.SIZE - Byte.SIZE)];
             if (part.isFull()) {
                 part.grow();
             }
@@ -245,27 +245,27 @@ public final class Dictionary {
         }
 
         long firstPlace(int hash) {
-            return places + (long) (hash & count - 1) * Integer.BYTES;
+            return places + (long) (hash & (count - 1)) * Integer.BYTES;
         }
 
         /** The place of a name, or the free one where it belongs. */
         long place(byte[] bytes, int hash) {
-            int at = hash & count - 1;
+            int at = hash & (count - 1);
             while (true) {
                 long place = places + (long) at * Integer.BYTES;
                 int number = segment.get(INT, place) - 1;
                 if (number < 0 || equal(number, bytes, hash)) {
                     return place;
                 }
-                at = at + 1 & count - 1;
+                at = (at + 1) & (count - 1);
             }
         }
 
         /** Adds a number that the table does not have. */
         void add(int number, int hash) {
-            int at = hash & count - 1;
+            int at = hash & (count - 1);
             while (segment.get(INT, places + (long) at * Integer.BYTES) != 0) {
-                at = at + 1 & count - 1;
+                at = (at + 1) & (count - 1);
             }
             segment.set(INT, places + (long) at * Integer.BYTES, number + 1);
             used++;
@@ -273,13 +273,13 @@ public final class Dictionary {
 
         /** Removes a number. The ones after it move up, so that no search ends at a gap before its name. */
         void remove(int number) {
-            int gap = hash(number) & count - 1;
+            int gap = hash(number) & (count - 1);
             while (at(gap) != number) {
-                gap = gap + 1 & count - 1;
+                gap = (gap + 1) & (count - 1);
             }
-            for (int next = gap + 1 & count - 1; at(next) >= 0; next = next + 1 & count - 1) {
-                int first = hash(at(next)) & count - 1;
-                if ((next - first & count - 1) >= (next - gap & count - 1)) {
+            for (int next = (gap + 1) & (count - 1); at(next) >= 0; next = (next + 1) & (count - 1)) {
+                int first = hash(at(next)) & (count - 1);
+                if (((next - first) & (count - 1)) >= ((next - gap) & (count - 1))) {
                     segment.set(INT, places + (long) gap * Integer.BYTES, at(next) + 1);
                     gap = next;
                 }

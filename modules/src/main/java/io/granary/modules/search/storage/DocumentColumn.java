@@ -69,14 +69,14 @@ public final class DocumentColumn {
 
     private long part(int number) {
         int block = number >>> BLOCK_LOG;
-        int place = number & BLOCK_PARTS - 1;
+        int place = number & (BLOCK_PARTS - 1);
         return block < blocks.length && blocks[block] != null && place < blocks[block].length ? blocks[block][place] : 0;
     }
 
     /** The address of an entry that {@link #make} has made. Zeros are there for a document that is gone. */
     public long at(int document) {
-        long part = blocks[document >>> PART_LOG + BLOCK_LOG][document >>> PART_LOG & BLOCK_PARTS - 1];
-        int place = document & PART_DOCUMENTS - 1;
+        long part = blocks[document >>> (PART_LOG + BLOCK_LOG)][document >>> PART_LOG & (BLOCK_PARTS - 1)];
+        int place = document & (PART_DOCUMENTS - 1);
         return (part & THINNED) == 0 ? part + (long) place * entryBytes : thinned(part - THINNED, place);
     }
 
@@ -86,7 +86,7 @@ public final class DocumentColumn {
         if ((bits >>> place & 1) == 0) {
             return empty + MAP_BYTES;
         }
-        int before = segment.get(INT, map + BEFORE) + Long.bitCount(bits & (1L << place) - 1);
+        int before = segment.get(INT, map + BEFORE) + Long.bitCount(bits & ((1L << place) - 1));
         return part + MAP_BYTES + (long) before * entryBytes;
     }
 
@@ -101,7 +101,7 @@ public final class DocumentColumn {
 
     private void place(int number, long part) {
         int block = number >>> BLOCK_LOG;
-        int place = number & BLOCK_PARTS - 1;
+        int place = number & (BLOCK_PARTS - 1);
         if (block >= blocks.length) {
             blocks = Arrays.copyOf(blocks, Math.max(block + 1, blocks.length * 2));
         }
@@ -139,7 +139,7 @@ public final class DocumentColumn {
     private int thin(int number, Sweep sweep, @Nullable LongConsumer freeing) {
         int block = number >>> BLOCK_LOG;
         if (block >= blocks.length || blocks[block] == null || blocks[block] == emptyBlock) {
-            return block + 1 << BLOCK_LOG;
+            return (block + 1) << BLOCK_LOG;
         }
         long part = part(number);
         int first = number << PART_LOG;
@@ -167,7 +167,7 @@ public final class DocumentColumn {
     /** Which of 64 documents have an entry. */
     private long present(long part, int document) {
         return (part & THINNED) == 0 ? -1L
-                : segment.get(LONG, part - THINNED + (long) (document >>> 6 & (PART_DOCUMENTS >>> 6) - 1) * MAP_ENTRY_BYTES);
+                : segment.get(LONG, part - THINNED + (long) (document >>> 6 & ((PART_DOCUMENTS >>> 6) - 1)) * MAP_ENTRY_BYTES);
     }
 
     private void replace(int number, long part, int staying, DocumentSet kept) {

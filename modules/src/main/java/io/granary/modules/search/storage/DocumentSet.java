@@ -22,7 +22,7 @@ public final class DocumentSet {
 
     /** An empty set with room for the documents below {@code end}. It grows if larger numbers come. */
     public DocumentSet(int end) {
-        chunks = new long[end + (1 << CHUNK_LOG) - 1 >>> CHUNK_LOG][];
+        chunks = new long[(end + (1 << CHUNK_LOG) - 1) >>> CHUNK_LOG][];
         Arrays.fill(chunks, EMPTY);
     }
 
@@ -56,13 +56,13 @@ public final class DocumentSet {
         if (chunks[chunk] == EMPTY) {
             chunks[chunk] = new long[CHUNK_WORDS];
         }
-        chunks[chunk][document >>> 6 & CHUNK_WORDS - 1] |= 1L << document;
+        chunks[chunk][document >>> 6 & (CHUNK_WORDS - 1)] |= 1L << document;
         return this;
     }
 
     public DocumentSet remove(int document) {
         if (contains(document)) {
-            chunks[document >>> CHUNK_LOG][document >>> 6 & CHUNK_WORDS - 1] &= ~(1L << document);
+            chunks[document >>> CHUNK_LOG][document >>> 6 & (CHUNK_WORDS - 1)] &= ~(1L << document);
         }
         return this;
     }
@@ -74,7 +74,7 @@ public final class DocumentSet {
     /** The bits of the 64 documents among which a document is. */
     long word(int document) {
         int chunk = document >>> CHUNK_LOG;
-        return chunk < chunks.length ? chunks[chunk][document >>> 6 & CHUNK_WORDS - 1] : 0;
+        return chunk < chunks.length ? chunks[chunk][document >>> 6 & (CHUNK_WORDS - 1)] : 0;
     }
 
     /** Keeps the documents that are also in another set. */
@@ -140,7 +140,7 @@ public final class DocumentSet {
         if (chunk >= chunks.length) {
             return END;
         }
-        int word = from >>> 6 & CHUNK_WORDS - 1;
+        int word = from >>> 6 & (CHUNK_WORDS - 1);
         long rest = chunks[chunk][word] & -1L << from;
         while (rest == 0) {
             if (++word >= CHUNK_WORDS || chunks[chunk] == EMPTY) {
@@ -181,6 +181,6 @@ public final class DocumentSet {
 
     /** The number of documents before this one, which the set contains. */
     int rank(int[][] ranks, int document) {
-        return ranks[document >>> CHUNK_LOG][document >>> 6 & CHUNK_WORDS - 1] + Long.bitCount(word(document) & (1L << document) - 1);
+        return ranks[document >>> CHUNK_LOG][document >>> 6 & (CHUNK_WORDS - 1)] + Long.bitCount(word(document) & ((1L << document) - 1));
     }
 }

@@ -86,7 +86,7 @@ public final class IndexMemory implements AutoCloseable {
 
     /** The number of bytes that a cell for {@code size} bytes really has. */
     public long rounded(long size) {
-        return size <= SMALL_MAX ? size + 7 & -8 : heap.rounded(size + LINK_BYTES) - LINK_BYTES;
+        return size <= SMALL_MAX ? (size + 7) & -8 : heap.rounded(size + LINK_BYTES) - LINK_BYTES;
     }
 
     /** Allocates a cell of zeros. Returns its address, never 0. */
@@ -94,7 +94,7 @@ public final class IndexMemory implements AutoCloseable {
         if (size > SMALL_MAX) {
             return allocateLarge(size);
         }
-        int kind = (int) (size + 7 >>> 3);
+        int kind = (int) ((size + 7) >>> 3);
         long cell = free[kind];
         if (cell != 0) {
             free[kind] = segment.get(LONG, cell);
@@ -152,7 +152,7 @@ public final class IndexMemory implements AutoCloseable {
     /** Frees a cell that was allocated with this size, or with another size of the same {@link #rounded}. */
     public void free(long cell, long size) {
         if (size <= SMALL_MAX) {
-            int kind = (int) (size + 7 >>> 3);
+            int kind = (int) ((size + 7) >>> 3);
             segment.set(LONG, cell, free[kind]);
             free[kind] = cell;
             return;

@@ -96,7 +96,7 @@ public final class ListSweep {
 
     private void open(long opened) {
         list = opened;
-        if (opened == 0 || segment.get(INT, opened + COUNT) == 1 && sweep.keeps(segment.get(INT, opened + LAST) - 1)) {
+        if (opened == 0 || (segment.get(INT, opened + COUNT) == 1 && sweep.keeps(segment.get(INT, opened + LAST) - 1))) {
             // most words and tags have few documents
             list = 0;
             return;

@@ -73,7 +73,7 @@ public final class Highlighter {
     public String show(String field, String text, @Nullable Summary summary, @Nullable Marks marks) {
         List<Word> words = words(text, field);
         StringBuilder shown = new StringBuilder();
-        if (summary == null || words.size() <= summary.words() && words.stream().noneMatch(Word::found)) {
+        if (summary == null || (words.size() <= summary.words() && words.stream().noneMatch(Word::found))) {
             append(shown, text, words, 0, text.length(), marks);
             return shown.toString();
         }

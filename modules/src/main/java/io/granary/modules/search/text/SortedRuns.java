@@ -55,7 +55,7 @@ final class SortedRuns {
         int one = from;
         int other = middle;
         for (int at = from; at < end; at++) {
-            merged[at] = other == end || one < middle && numbers[one] <= numbers[other] ? numbers[one++] : numbers[other++];
+            merged[at] = other == end || (one < middle && numbers[one] <= numbers[other]) ? numbers[one++] : numbers[other++];
         }
     }
 

@@ -58,14 +58,14 @@ final class WordPostings {
         length = 0;
         write(document + 1 - segment.get(INT, list + LAST));
         if (to - from > 1) {
-            write(to - from << 1);
+            write((to - from) << 1);
         }
         int field = -1;
         int position = 0;
         for (int i = from; i < to; i++) {
             int place = (int) tokens[i];
             if (place >>> FIELD_SHIFT == field) {
-                write((place & POSITION_MAX) - position << 1);
+                write(((place & POSITION_MAX) - position) << 1);
             } else {
                 field = place >>> FIELD_SHIFT;
                 write(field << 1 | 1);

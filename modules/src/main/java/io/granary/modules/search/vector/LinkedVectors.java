@@ -125,7 +125,7 @@ final class LinkedVectors {
     }
 
     void remove(int number) {
-        boolean mayHaveLinks = !unlinked.contains(number) || relinking != null && relinking.found().contains(number);
+        boolean mayHaveLinks = !unlinked.contains(number) || (relinking != null && relinking.found().contains(number));
         unlinked.remove(number);
         if (!mayHaveLinks) {
             elements.remove(number);

@@ -150,7 +150,7 @@ final class VectorElements implements Elements {
     }
 
     private long allocate(int layer) {
-        int bytes = Element.bytes(form, layer) + Long.BYTES - 1 & -Long.BYTES;
+        int bytes = (Element.bytes(form, layer) + Long.BYTES - 1) & -Long.BYTES;
         long cell = freeCells[layer];
         if (cell != 0) {
             freeCells[layer] = segment.get(LONG, cell);

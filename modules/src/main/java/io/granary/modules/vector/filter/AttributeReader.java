@@ -36,7 +36,7 @@ final class AttributeReader {
     }
 
     private int afterSpaces() {
-        while (next() == ' ' || next() >= '\t' && next() <= '\r') {
+        while (next() == ' ' || (next() >= '\t' && next() <= '\r')) {
             at++;
         }
         return next();
@@ -142,7 +142,7 @@ final class AttributeReader {
             case 't' -> word("true", Operand.of(true));
             case 'f' -> word("false", Operand.of(false));
             case 'n' -> word("null", Operand.Null.NULL);
-            default -> first >= '0' && first <= '9' || first == '-' || first == '+' ? number() : null;
+            default -> (first >= '0' && first <= '9') || first == '-' || first == '+' ? number() : null;
         };
     }
 
@@ -156,7 +156,7 @@ final class AttributeReader {
 
     private @Nullable Operand number() {
         long start = at;
-        while (next() >= '0' && next() <= '9' || next() != 0 && "+-.eE".indexOf(next()) >= 0) {
+        while ((next() >= '0' && next() <= '9') || (next() != 0 && "+-.eE".indexOf(next()) >= 0)) {
             at++;
         }
         double number = at - start > Operand.NUMBER_CHARS_MAX ? Double.NaN : DoubleParser.parse(json, start, (int) (at - start));

@@ -58,7 +58,7 @@ final class Tokens {
 
     private Object next() throws ExpressionException {
         char first = text.charAt(at);
-        if (isDigit(first) || first == '-' && isDigit(character(at + 1)) && isSignExpected()) {
+        if (isDigit(first) || (first == '-' && isDigit(character(at + 1)) && isSignExpected())) {
             return number();
         } else if (first == '"' || first == '\'') {
             return string();
@@ -80,7 +80,7 @@ final class Tokens {
 
     private Operand number() throws ExpressionException {
         int start = at;
-        while (isDigit(character(at)) || character(at) == '.' || (character(at) | 0x20) == 'e' || at == start && character(at) == '-') {
+        while (isDigit(character(at)) || character(at) == '.' || (character(at) | 0x20) == 'e' || (at == start && character(at) == '-')) {
             at++;
         }
         try {
@@ -137,7 +137,7 @@ final class Tokens {
     }
 
     private static boolean isOperatorCharacter(char character) {
-        return isLetter(character) || character != 0 && OPERATOR_SIGNS.indexOf(character) >= 0;
+        return isLetter(character) || (character != 0 && OPERATOR_SIGNS.indexOf(character) >= 0);
     }
 
     private Object operator() throws ExpressionException {

@@ -93,7 +93,7 @@ public final class ExactSearch {
         for (long result : results) {
             int number = GraphSearch.number(result);
             if (number > graph.size() || probe.distance(graph.element(number)) != GraphSearch.distance(result)
-                    || filter != null && !filter.accepts(graph.element(number))) {
+                    || (filter != null && !filter.accepts(graph.element(number)))) {
                 return false;
             }
         }

@@ -91,7 +91,7 @@ final class GraphEditor {
         int from = search.descend(subject, Element.layer(memory, elements.element(number)));
         Effort effort = Effort.ofNew(header.form().linksMax(0), candidates);
         for (int layer = layers - 1; layer >= 0; layer--) {
-            long[] near = search.inLayer(subject, from, layer, effort, null, number * SCATTER >>> 1);
+            long[] near = search.inLayer(subject, from, layer, effort, null, (number * SCATTER) >>> 1);
             from = GraphSearch.number(near[0]);
             try {
                 connect(number, layer, near, notes);
@@ -205,7 +205,7 @@ final class GraphEditor {
             int candidate = nearer[i];
             boolean damaged = !links.exists(candidate);
             boolean needsLink = candidate == added ? needed : !damaged && links.count(candidate, layer) <= header.form().links() / 2;
-            if (damaged || !needsLink && isNearOne(candidate, GraphSearch.distance(byDistance[i]), nearer, i)) {
+            if (damaged || (!needsLink && isNearOne(candidate, GraphSearch.distance(byDistance[i]), nearer, i))) {
                 return candidate != added && unlink(full, candidate, layer);
             }
         }

@@ -115,7 +115,7 @@ public final class GraphHeader {
         int dimension = bytes.get(INT, offset + DIMENSION);
         long input = bytes.get(INT, offset + INPUT_DIMENSION);
         return links >= 1 && links <= LINKS_MAX && dimension >= 1 && dimension <= DIMENSION_MAX
-                && (input == 0 || input >= dimension && input <= DIMENSION_MAX)
+                && (input == 0 || (input >= dimension && input <= DIMENSION_MAX))
                 && (length == BYTES || length == BYTES + input * dimension * Float.BYTES);
     }
 

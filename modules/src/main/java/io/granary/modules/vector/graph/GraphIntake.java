@@ -153,13 +153,13 @@ public final class GraphIntake {
 
     /** The place of an ID in a hash table with numbers, or the free place where it belongs. */
     private static long place(MemorySegment numbers, int places, MemorySegment ids, long offset, int id) {
-        int place = id * SCATTER >>> Integer.numberOfLeadingZeros(places - 1);
+        int place = (id * SCATTER) >>> Integer.numberOfLeadingZeros(places - 1);
         while (true) {
             int number = numbers.get(INT, (long) place * Integer.BYTES);
             if (number == 0 || ids.get(INT, offset + (number - 1L) * Integer.BYTES) == id) {
                 return (long) place * Integer.BYTES;
             }
-            place = place + 1 & places - 1;
+            place = (place + 1) & (places - 1);
         }
     }
 }

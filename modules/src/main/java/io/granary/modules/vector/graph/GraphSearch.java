@@ -94,7 +94,7 @@ public final class GraphSearch {
 
     /** Makes the order of the bits that of the floats, also below 0, and the other way round. */
     private static int ordered(int bits) {
-        return bits ^ bits >> Integer.SIZE - 1 & Integer.MAX_VALUE;
+        return bits ^ (bits >> (Integer.SIZE - 1) & Integer.MAX_VALUE);
     }
 
     public static int number(long result) {

@@ -29,7 +29,7 @@ final class LongHeap {
         }
         int at = size++;
         while (at > 0) {
-            int parent = at - 1 >>> 1;
+            int parent = (at - 1) >>> 1;
             if (numbers[parent] <= number) {
                 break;
             }

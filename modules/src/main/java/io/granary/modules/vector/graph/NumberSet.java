@@ -39,7 +39,7 @@ final class NumberSet {
             if (places[at] == number) {
                 return false;
             }
-            at = at + 1 & places.length - 1;
+            at = (at + 1) & (places.length - 1);
         }
         places[at] = number;
         size++;
@@ -47,7 +47,7 @@ final class NumberSet {
     }
 
     private int place(int number) {
-        return number * SCATTER >>> Integer.numberOfLeadingZeros(places.length - 1);
+        return (number * SCATTER) >>> Integer.numberOfLeadingZeros(places.length - 1);
     }
 
     private void grow() {

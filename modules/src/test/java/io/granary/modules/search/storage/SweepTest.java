@@ -96,7 +96,7 @@ class SweepTest {
             int document = alive.length();
             alive.set(document);
             for (int i = 0; i < lists.size(); i++) {
-                if (random.nextInt(1 << i * 3) == 0) {
+                if (random.nextInt(1 << (i * 3)) == 0) {
                     postings.add(lists.get(i), document);
                     expected.get(i).set(document);
                 }

@@ -97,7 +97,7 @@ public final class FollowedCommand {
 
     private void check(NodeCall call) {
         int server = Arguments.integer32(call.request(), 3);
-        if (server < -1 && server != Keyspace.ALL_SERVERS || server >= StandaloneDatabases.SERVERS) {
+        if ((server < -1 && server != Keyspace.ALL_SERVERS) || server >= StandaloneDatabases.SERVERS) {
             throw Errors.SYNTAX;
         }
         FollowPlan plan = following.plan();

@@ -34,8 +34,8 @@ public final class KeptSlots implements AutoCloseable {
         boolean ran = commands.inSlot(slot, () -> {
             marker.read(keyspace.store(0, slot));
             kept[0] = marker.copyNumber() == copyNumber
-                    || marker.copyNumber() < copyNumber && unchanged.getAsBoolean()
-                            && marker.write(commands, slot, copyNumber, KEPT) == null;
+                    || (marker.copyNumber() < copyNumber && unchanged.getAsBoolean()
+                            && marker.write(commands, slot, copyNumber, KEPT) == null);
         });
         if (!ran) {
             throw new IOException("slot " + slot + " cannot be changed at this moment");

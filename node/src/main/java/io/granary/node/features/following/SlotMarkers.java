@@ -56,6 +56,6 @@ public final class SlotMarkers {
 
     /** Whether a slot has lost a step of a copy, and has got no later copy. */
     public boolean lacks(int slot, long copyNumber, long position) {
-        return copyNumbers[slot] < copyNumber || copyNumbers[slot] == copyNumber && positions[slot] < position;
+        return copyNumbers[slot] < copyNumber || (copyNumbers[slot] == copyNumber && positions[slot] < position);
     }
 }

@@ -344,7 +344,7 @@ final class Steps {
         // PFDEBUG may change how a HyperLogLog is stored
         boolean administers = command.is(CommandFlag.ADMIN) && !command.name().equals("PFDEBUG");
         if ((command.flagBits() & CHANGES) == 0 || command.is(CommandFlag.PUBSUB) || command.is(CommandFlag.RUNS_SCRIPT) || administers
-                || distributed && command.is(CommandFlag.WHOLE_KEYSPACE)) {
+                || (distributed && command.is(CommandFlag.WHOLE_KEYSPACE))) {
             throw new StepException("ERR a step cannot contain '" + command.fullName() + "'");
         }
         int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(arriving);
@@ -497,7 +497,7 @@ final class Steps {
         ClusterView view = services.view();
         if (!inForce.getAsBoolean()) {
             refusal = new Ended("the cluster follows another server, or none");
-        } else if (condition.halted() || condition.loading() || condition.readOnly() && view.isMine(slot) || condition.holds(slot)) {
+        } else if (condition.halted() || condition.loading() || (condition.readOnly() && view.isMine(slot)) || condition.holds(slot)) {
             refusal = new Later("TRYAGAIN slot " + slot + " cannot be changed at this moment");
         } else if (!view.isMine(slot)) {
             NodeView owner = view.owner(slot);

@@ -57,7 +57,7 @@ final class ClusterCursors {
 
     /** What is added to the identifiers of the cursors of a node. */
     static long firstNumber(NodeId node) {
-        return 1L + Integer.parseInt(node.hex().substring(0, MARK_DIGITS), 16) << NUMBER_BITS;
+        return (1L + Integer.parseInt(node.hex().substring(0, MARK_DIGITS), 16)) << NUMBER_BITS;
     }
 
     /** Whether a request concerns a cursor of an index over all slots, or names an index that no single slot can have. */

@@ -117,7 +117,7 @@ final class IndexUpkeep {
     /** Works on the indexes of a database until the time is over. Returns whether there is more to do. */
     private boolean catchUp(int database, int slot, long end) {
         SlotStore present = keyspace.storeIfPresent(database, slot);
-        if (present == null || present.size() == 0 && present.follower() == null) {
+        if (present == null || (present.size() == 0 && present.follower() == null)) {
             return false;
         }
         StripeLock lock = keyspace.lock(slot);
@@ -134,7 +134,7 @@ final class IndexUpkeep {
             boolean inFile = !keyspace.numbers().areDistributed(database);
             boolean more = true;
             while (more && clock.nanos() - end < 0) {
-                more = indexes.catchUp() || (!inFile || links.restore(indexes, StandaloneLinks.scope(database))) && indexes.tidy();
+                more = indexes.catchUp() || ((!inFile || links.restore(indexes, StandaloneLinks.scope(database))) && indexes.tidy());
             }
             haveNewLinks |= inFile && indexes.haveNewLinks();
             areIncomplete |= inFile && indexes.areIncomplete();

@@ -364,7 +364,7 @@ final class LocalSearches implements AutoCloseable {
             indexes.takeNotes(nowMs);
             long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);
             boolean more = true;
-            while (more && (clock.unixMs() - nowMs < catchUpMs || catchUpMs > 0 && !indexes.areNew())) {
+            while (more && (clock.unixMs() - nowMs < catchUpMs || (catchUpMs > 0 && !indexes.areNew()))) {
                 more = catchUp(catchUpMs == Long.MAX_VALUE);
                 if (more && SearchCall.isOver(clock, stepsEndNanos)) {
                     throw SearchCall.LongerException.INSTANCE;
@@ -492,7 +492,7 @@ final class LocalSearches implements AutoCloseable {
             }
             boolean more = true;
             while (more && clock.nanos() - end < 0) {
-                more = indexes.catchUp() || indexes.read(all -> links.restore(all, "")) && indexes.tidy();
+                more = indexes.catchUp() || (indexes.read(all -> links.restore(all, "")) && indexes.tidy());
             }
             if (indexes.read(all -> all.haveNewLinks() && !all.areIncomplete())) {
                 links.save(Links::new);

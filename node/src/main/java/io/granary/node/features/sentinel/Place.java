@@ -20,6 +20,6 @@ record Place(NodeView node, int port, int tlsPort) {
 
     /** The port for a client's kind of connection, or the other port if the node has only that. */
     int port(boolean secured) {
-        return secured && tlsPort != 0 || port == 0 ? tlsPort : port;
+        return (secured && tlsPort != 0) || port == 0 ? tlsPort : port;
     }
 }

@@ -151,7 +151,7 @@ public final class SentinelPort implements NodeFeature {
         if (plain == 0 && secured == 0) {
             return;
         }
-        if (!configuration.flag("cluster-enabled").value() || !has("standalone-port") && !has("standalone-tls-port")) {
+        if (!configuration.flag("cluster-enabled").value() || (!has("standalone-port") && !has("standalone-tls-port"))) {
             throw new StartFailure("sentinel-port names the standalone servers of a cluster. It needs cluster-enabled and "
                     + "standalone-port.");
         }
@@ -206,7 +206,7 @@ public final class SentinelPort implements NodeFeature {
     private void accept(SocketChannel client, boolean secured, Users users) {
         // A node that starts or is partitioned has an old view, and a node outside of a cluster or at a standby has no server to offer.
         // Most clients believe the first Sentinel that answers, and ask the next one only if the connection is closed.
-        if (!serving || node.outdated().getAsBoolean() || !offersServer(catchUp()) || secured && node.tls().certificates() == null
+        if (!serving || node.outdated().getAsBoolean() || !offersServer(catchUp()) || (secured && node.tls().certificates() == null)
                 || !node.registry().opened(0)) {
             client.close();
             return;

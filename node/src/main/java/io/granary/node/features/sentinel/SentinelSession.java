@@ -118,7 +118,7 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
         if (result == RequestDecoder.Result.INCOMPLETE) {
             return false;
         }
-        if (result == RequestDecoder.Result.ERROR || user != null && user.deleted()) {
+        if (result == RequestDecoder.Result.ERROR || (user != null && user.deleted())) {
             ended = true;
             if (!decoder.error().isEmpty()) {
                 send(reply -> reply.error("ERR " + decoder.error()));
@@ -161,7 +161,7 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
         if (subscriptions.count() == 0 || !client.isOpen()) {
             return;
         }
-        if (!client.isWritable() || user != null && user.deleted()) {
+        if (!client.isWritable() || (user != null && user.deleted())) {
             close();
         } else {
             send(reply -> changes.forEach(change -> change.events(replies::address).forEach(event -> subscriptions.publish(event, reply))));

@@ -156,7 +156,7 @@ final class NeededKeys {
             if (earlier != null && earlier.end() == End.FAILED) {
                 throw Objects.requireNonNull(earlier.failure());
             }
-            boolean hasNoRow = earlier != null && earlier.end() == End.NO_ROW || found.isMissing(nowMs);
+            boolean hasNoRow = (earlier != null && earlier.end() == End.NO_ROW) || found.isMissing(nowMs);
             if (!hasNoRow) {
                 await(found, false);
             }
@@ -188,9 +188,9 @@ final class NeededKeys {
                 return;
             }
             KeyLoad earlier = earlier(found);
-            boolean tried = earlier != null && earlier.end() != null || hasTooManyClients(found.source());
+            boolean tried = (earlier != null && earlier.end() != null) || hasTooManyClients(found.source());
             KeyLoad running = loads.running(found.name());
-            if (tried || running == null && found.source().refusal(nowMs) != null) {
+            if (tried || (running == null && found.source().refusal(nowMs) != null)) {
                 return;
             }
             if (nowMs >= validUntilMs) {

@@ -20,7 +20,7 @@ final class RecentKeys {
     synchronized void add(ByteBuffer key, long nowMs) {
         untilMs.remove(key);
         untilMs.put(key, nowMs + rememberedMs);
-        while (untilMs.size() > KEYS_MAX || !untilMs.isEmpty() && isOver(untilMs.firstEntry(), nowMs)) {
+        while (untilMs.size() > KEYS_MAX || (!untilMs.isEmpty() && isOver(untilMs.firstEntry(), nowMs))) {
             untilMs.pollFirstEntry();
         }
     }

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 final class Versions {
 
     private static final int TIME_BITS = 47;
-    private static final long EPOCH_MAX = (1L << Long.SIZE - 1 - TIME_BITS) - 1;
+    private static final long EPOCH_MAX = (1L << (Long.SIZE - 1 - TIME_BITS)) - 1;
     private static final int MICROS_PER_UNIT = 16;
     /** The beginning of the year 2020, in microseconds. With it the time fits until the year 2091. */
     private static final long BEGIN_MICROS = 1_577_836_800_000_000L;
@@ -33,7 +33,7 @@ final class Versions {
     }
 
     long next() {
-        long time = (unixMicros.getAsLong() - BEGIN_MICROS) / MICROS_PER_UNIT & (1L << TIME_BITS) - 1;
+        long time = ((unixMicros.getAsLong() - BEGIN_MICROS) / MICROS_PER_UNIT) & ((1L << TIME_BITS) - 1);
         long now = Math.min(epoch.getAsLong(), EPOCH_MAX) << TIME_BITS | time;
         return latest.updateAndGet(before -> Math.max(before + 1, now));
     }

@@ -58,7 +58,7 @@ public final class AwaitedReplica {
     /** Gives the log up if a limit is reached. */
     synchronized void tick(MemoryBudget budget) {
         long bytesMax = settings.output().hard();
-        if (place != null && (clock.nanos() - sinceNanos > WAIT_NANOS || bytesMax > 0 && place.behind() > bytesMax
+        if (place != null && (clock.nanos() - sinceNanos > WAIT_NANOS || (bytesMax > 0 && place.behind() > bytesMax)
                 || budget.mustGiveWay(MemoryPart.LOG, place.behind() - settings.backlogBytes()))) {
             release();
         }

@@ -51,9 +51,9 @@ public final class OlderReplicas implements ProblemSource {
     private boolean isMember(ClientSession session, ReplicaCapabilities terms) {
         InetAddress peer = session.profile().host();
         String ip = peer == null ? "" : IpAddress.text(peer);
-        return terms.identity() != null || terms.port() != 0 && view.get().nodes().stream().anyMatch(node ->
+        return terms.identity() != null || (terms.port() != 0 && view.get().nodes().stream().anyMatch(node ->
                 (node.ip().equals(ip) || node.ip().equals(terms.address()))
-                        && (node.port() == terms.port() || node.tlsPort() == terms.port()));
+                        && (node.port() == terms.port() || node.tlsPort() == terms.port())));
     }
 
     @Override

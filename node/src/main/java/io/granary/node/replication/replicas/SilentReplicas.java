@@ -69,7 +69,7 @@ final class SilentReplicas {
         progress.offset = Math.max(progress.offset, offset);
         progress.refused = !connected && (progress.refused || refusing.contains(replica));
         progress.silent = progress.refused
-                || progress.stopped && nowNanos - progress.stoppedNanos > TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value()) / 4 * 3;
+                || (progress.stopped && nowNanos - progress.stoppedNanos > TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value()) / 4 * 3);
         return progress.silent;
     }
 

@@ -22,7 +22,7 @@ public enum Safety {
 
     /** Whether the cluster has to keep the write to this key that it has just acknowledged to the client. */
     boolean covers(ClusterClient client, String key) throws IOException {
-        return this == ACKNOWLEDGED || ThreadLocalRandom.current().nextInt(WRITES_PER_WAIT) == 0 && awaitCover(client, key);
+        return this == ACKNOWLEDGED || (ThreadLocalRandom.current().nextInt(WRITES_PER_WAIT) == 0 && awaitCover(client, key));
     }
 
     /** As {@link #covers}, but waits for each write. */

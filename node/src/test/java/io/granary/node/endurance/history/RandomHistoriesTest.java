@@ -64,7 +64,7 @@ class RandomHistoriesTest {
             }
             Action action = action(random, state, "v" + time, register);
             Outcome outcome = random.nextInt(3) > 0 ? Outcome.DONE : random.nextInt(4) > 0 ? Outcome.UNKNOWN : Outcome.REFUSED;
-            boolean runs = outcome == Outcome.DONE || (outcome == Outcome.UNKNOWN || faulty) && random.nextBoolean();
+            boolean runs = outcome == Outcome.DONE || ((outcome == Outcome.UNKNOWN || faulty) && random.nextBoolean());
             states.add(runs ? after(action, outcome, state) : state);
             long start = time - random.nextInt(OVERLAP) + (faulty && random.nextInt(8) == 0 ? OVERLAP : 0);
             long end = Math.max(start, outcome == Outcome.DONE ? time + random.nextInt(OVERLAP) : start);

@@ -18,7 +18,7 @@ record TestSource(long seed) {
     }
 
     private boolean isTransaction(int slot, long unit) {
-        return new SplittableRandom(seed ^ slot * 1_000_003L ^ unit).nextInt(3) == 0;
+        return new SplittableRandom(seed ^ (slot * 1_000_003L) ^ unit).nextInt(3) == 0;
     }
 
     /** The requests of a unit: it appends its number to a list, and a third of them also adds it to a counter. */

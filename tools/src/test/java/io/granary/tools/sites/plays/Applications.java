@@ -162,7 +162,7 @@ final class Applications {
             if (after != null && !after.isActive()) {
                 readCopy(client, place, after);
             }
-        } else if (before == null || !before.isActive() && before.equals(after)) {
+        } else if (before == null || (!before.isActive() && before.equals(after))) {
             fail("%s has acknowledged write %d to %s as %s", site, number, place, before);
         } else {
             long epoch = roles.activeIn(before.epoch) == site ? before.epoch : before.epoch + 1;

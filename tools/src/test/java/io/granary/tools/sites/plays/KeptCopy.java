@@ -39,7 +39,7 @@ final class KeptCopy {
             return true;
         }
         long lackingNanos = read.askedNanos() - lackingSinceNanos.computeIfAbsent(read.place(), _ -> read.askedNanos());
-        if (gaveUp && !content.history().isEmpty() || lackingNanos > REFILL_NANOS_MAX) {
+        if ((gaveUp && !content.history().isEmpty()) || lackingNanos > REFILL_NANOS_MAX) {
             fail("The standby has given up its copy of %s%nEarlier it had %s", read, earlier);
         }
         return false;

@@ -50,7 +50,7 @@ final class Ledger {
 
         /** The first writes are older than the pair, so each complete copy has them, also if it knows no time. */
         boolean covers(int number, Answer write) {
-            return incomplete.contains(write.place.slot()) || !Content.isFirst(number) && write.answeredNanos > completeNanos;
+            return incomplete.contains(write.place.slot()) || (!Content.isFirst(number) && write.answeredNanos > completeNanos);
         }
     }
 
@@ -194,7 +194,7 @@ final class Ledger {
     }
 
     private void requireKept(int number, Answer write, Answer later) {
-        boolean precedes = write.epoch < later.epoch || write.epoch == later.epoch && write.answeredNanos < later.askedNanos;
+        boolean precedes = write.epoch < later.epoch || (write.epoch == later.epoch && write.answeredNanos < later.askedNanos);
         if (precedes && write.place.equals(later.place) && !later.content.continues(write.content)
                 && losses.subMap(write.epoch, false, later.epoch, true).values().stream().noneMatch(loss -> loss.covers(number, write))
                 && ownLosses.stream().noneMatch(loss -> loss.nanos > write.askedNanos && loss.nanos < later.answeredNanos)) {

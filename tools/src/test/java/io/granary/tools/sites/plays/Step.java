@@ -51,7 +51,7 @@ record Step(Action action, List<Fault> faults, int moment, int thenMs, boolean l
             default -> random.nextInt(FAULTS_MAX);
         };
         return new Step(action, Stream.generate(() -> Fault.random(random)).limit(faults).toList(), random.nextInt(MOMENTS),
-                random.nextInt(1 + (THEN_MS_MAX >> 2 * random.nextInt(3))), random.nextInt(3) == 0);
+                random.nextInt(1 + (THEN_MS_MAX >> (2 * random.nextInt(3)))), random.nextInt(3) == 0);
     }
 
     @Override

@@ -72,7 +72,7 @@ final class LinkReports {
                     reply -> reply.integer(reached(name, offset) ? 1 : 0));
         } else if (call.is(2, "COPYAGAIN") && words == 3) {
             answer(call, other, List.of("COPYAGAIN"), reply -> reply.integer(runner.copyAgain()));
-        } else if (call.is(2, "TAKEOVER") && (words == 3 || words == 4 && call.is(3, STOPPED))) {
+        } else if (call.is(2, "TAKEOVER") && (words == 3 || (words == 4 && call.is(3, STOPPED)))) {
             if (other == null) {
                 answers.defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(oldServers.takeOver(runner, words == 4)));
             } else {

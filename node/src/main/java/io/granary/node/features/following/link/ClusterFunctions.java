@@ -31,7 +31,7 @@ final class ClusterFunctions {
     void repeat(Request request) throws IOException {
         byte[][] words = new byte[request.count()][];
         Arrays.setAll(words, request::toBytes);
-        boolean adds = request.is(1, "LOAD") || request.is(1, "RESTORE") && words.length == 3;
+        boolean adds = request.is(1, "LOAD") || (request.is(1, "RESTORE") && words.length == 3);
         send(adds ? replacing(request, words) : RequestEncoder.encode(words));
     }
 

@@ -16,7 +16,7 @@ final class CopyNumbers {
     /** @param runner differs from that of other nodes */
     CopyNumbers(Clock clock, int runner) {
         this.clock = clock;
-        this.runner = runner & (1 << FollowPlan.RUNNER_BITS) - 1;
+        this.runner = runner & ((1 << FollowPlan.RUNNER_BITS) - 1);
     }
 
     synchronized long next() {

@@ -29,7 +29,7 @@ final class Decompression implements ReadableByteChannel {
             // first, because the inflater may hold bytes for which the last call had no room
             int read = inflater.inflate(into);
             while (read == 0 && into.hasRemaining()) {
-                if (inflater.finished() || inflater.needsInput() && !fill()) {
+                if (inflater.finished() || (inflater.needsInput() && !fill())) {
                     throw new IOException("the compressed stream of the source has ended");
                 }
                 read = inflater.inflate(into);

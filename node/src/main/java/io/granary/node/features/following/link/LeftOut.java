@@ -51,8 +51,8 @@ final class LeftOut {
     /** Whether no owner gets a request of the log. */
     boolean hasCommand(Request request) {
         return SearchDefinitions.contain(request) || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH")
-                || request.count() > 1 && ReservedKeys.isOfFollowing(request.bytes(), request.offset(1), request.length(1))
-                || !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
+                || (request.count() > 1 && ReservedKeys.isOfFollowing(request.bytes(), request.offset(1), request.length(1)))
+                || (!commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT)));
     }
 
     private static boolean has(List<String> names, String name) {

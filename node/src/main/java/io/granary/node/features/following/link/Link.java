@@ -433,7 +433,7 @@ public final class Link implements Intake.Listener, AutoCloseable {
     /** Whether the owners have exactly these slots from the upstream. */
     public boolean has(SlotSet slots) {
         PresentCopy now = present.get();
-        return !target.isPart() || now != null && now.complete().equals(slots);
+        return !target.isPart() || (now != null && now.complete().equals(slots));
     }
 
     /** During a take-over, the link neither drops slots nor copies others, whatever moves at the upstream. */

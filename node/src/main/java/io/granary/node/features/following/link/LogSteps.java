@@ -118,7 +118,7 @@ final class LogSteps implements AutoCloseable {
         stops = false;
         int end = decoded + STEP_BYTES;
         while (decoded < filled) {
-            if (stops || decoded >= end || !open && base + decoded >= limit) {
+            if (stops || decoded >= end || (!open && base + decoded >= limit)) {
                 left = true;
                 return true;
             }

@@ -81,7 +81,7 @@ final class PairCommands {
 
     private void accept(NodeCall call) {
         Pair pair = Pair.of(Answers.texts(call, 4));
-        if (pair == null || !call.is(3, "NEW") && !call.is(3, "RENEW")) {
+        if (pair == null || (!call.is(3, "NEW") && !call.is(3, "RENEW"))) {
             throw Errors.SYNTAX;
         }
         boolean isNew = call.is(3, "NEW");

@@ -217,7 +217,7 @@ final class SiteWatch implements AutoCloseable {
         try {
             SiteReport report = SiteReport.parse(server, present.order(server, this::question));
             boolean lacksEpoch = report.epoch() < site.epoch()
-                    || report.epoch() == site.epoch() && report.loss() == null && site.loss() != null;
+                    || (report.epoch() == site.epoch() && report.loss() == null && site.loss() != null);
             if (report.isOf(site) && site.isActive() && lacksEpoch) {
                 present.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
             }
@@ -266,8 +266,8 @@ final class SiteWatch implements AutoCloseable {
         if (newest == null) {
             return;
         }
-        if (!site.isActiveIn(newest.epoch()) && (newest.epoch() > site.epoch() || newest.epoch() == site.epoch() && site.loss() == null
-                && newest.loss() != null)) {
+        if (!site.isActiveIn(newest.epoch()) && (newest.epoch() > site.epoch() || (newest.epoch() == site.epoch() && site.loss() == null
+                && newest.loss() != null))) {
             following.enter(site.pair().id(), newest.epoch(), newest.loss());
         }
         // a node that was removed from the other site without a reset still knows the pair, but owns no slots
