@@ -2,7 +2,7 @@ package io.granary.node;
 
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
-import io.granary.node.client.Farewell;
+import io.granary.node.client.LingeringClose;
 import io.granary.node.network.EventLoops;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.system.Clock;
@@ -31,7 +31,7 @@ record LastReplies(ClientRegistry registry, List<StandaloneEntrance> entrances, 
         sessions.removeIf(session -> session.follower() != null || session.ofPrimary() || session.monitor() || session.subscribed());
         while (true) {
             sessions.removeIf(session -> !session.hasPendingReplies());
-            ending.removeIf(Farewell::isOver);
+            ending.removeIf(LingeringClose::isOver);
             int waiting = sessions.size() + ending.size();
             if (waiting == 0 || clock.nanos() - endNanos >= 0) {
                 // a node that forwards requests into a closed socket would not read the last replies

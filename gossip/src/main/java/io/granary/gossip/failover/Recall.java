@@ -9,7 +9,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.OwnData.Memory;
+import io.granary.gossip.state.RecoveryState.NodesFileState;
 import io.granary.gossip.state.RemoteGrants;
 import java.util.HashSet;
 import java.util.List;
@@ -60,10 +60,10 @@ public final class Recall {
     /** This node has started. */
     public void begin() {
         if (state.nodes().size() > 1) {
-            state.data.enter(state.settings.replicas().writeQuorum() ? Memory.RECALLING : Memory.UNCHECKED);
+            state.data.enter(state.settings.replicas().writeQuorum() ? NodesFileState.RECALLING : NodesFileState.UNCHECKED);
             forgotten.noteFile();
         } else {
-            state.data.enter(Memory.TRUSTED);
+            state.data.enter(NodesFileState.TRUSTED);
         }
     }
 
@@ -89,8 +89,8 @@ public final class Recall {
     /** To be called for each message of a member, before this node takes over any claim from it. */
     public void heard(Link link, Node sender, BusMessage message) {
         BusHeader header = message.header();
-        if (state.data.memory() == Memory.UNCHECKED) {
-            state.data.enter(header.has(BusHeader.HAS_PROMISE) ? Memory.RECALLING : Memory.TRUSTED);
+        if (state.data.nodesFile() == NodesFileState.UNCHECKED) {
+            state.data.enter(header.has(BusHeader.HAS_PROMISE) ? NodesFileState.RECALLING : NodesFileState.TRUSTED);
         }
         if (!(message instanceof BusMessage.Heartbeat heartbeat)) {
             return;
@@ -137,10 +137,10 @@ public final class Recall {
 
     /** To be called after every input, when an election may have been won. A winner knows what its voters know. */
     public void step() {
-        if (state.data.memory() == Memory.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
-            state.data.enter(Memory.TRUSTED);
+        if (state.data.nodesFile() == NodesFileState.UNCHECKED && (state.nodes().size() == 1 || state.failover.elected)) {
+            state.data.enter(NodesFileState.TRUSTED);
         } else if (state.data.recalls() && (state.failover.elected || (hasEnoughAnswers() && forgotten.areStored()))) {
-            state.data.enter(Memory.TRUSTED);
+            state.data.enter(NodesFileState.TRUSTED);
             answered.clear();
             reliable.clear();
             forgotten.end();

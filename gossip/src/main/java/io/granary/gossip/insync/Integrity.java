@@ -11,7 +11,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.OwnData;
+import io.granary.gossip.state.RecoveryState.NodesFileState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +89,7 @@ final class Integrity {
     }
 
     private boolean needsTarget() {
-        return intact != Intact.YES && target == null && state.data.memory() == OwnData.Memory.TRUSTED;
+        return intact != Intact.YES && target == null && state.data.nodesFile() == NodesFileState.TRUSTED;
     }
 
     void tick() {

@@ -14,7 +14,7 @@ import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.OwnData;
+import io.granary.gossip.state.RecoveryState.NodesFileState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +94,7 @@ final class Leadership {
     }
 
     private boolean leads() {
-        return state.myself.isPrimary() && !state.data.isInDoubt() && state.data.memory() == OwnData.Memory.TRUSTED;
+        return state.myself.isPrimary() && !state.data.isInDoubt() && state.data.nodesFile() == NodesFileState.TRUSTED;
     }
 
     private boolean isLoading() {

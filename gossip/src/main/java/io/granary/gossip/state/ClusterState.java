@@ -31,7 +31,7 @@ public final class ClusterState {
 
     public final RandomGenerator random;
     public final Outbox out = new Outbox();
-    public final OwnData data;
+    public final RecoveryState data;
     public final Voters voters;
     public final KnownRecords records = new KnownRecords(this);
     public final OwnFailover failover = new OwnFailover();
@@ -76,7 +76,7 @@ public final class ClusterState {
         this.settings = settings;
         this.random = random;
         this.myself = myself;
-        this.data = new OwnData(myself, out);
+        this.data = new RecoveryState(myself, out);
         this.voters = new Voters(nodes);
         nodes.add(myself);
     }

@@ -69,7 +69,7 @@ final class MessageHeaders {
                         ? NodeFlag.bits(me.flags) ^ NodeFlag.PRIMARY.bit() ^ NodeFlag.REPLICA.bit() : NodeFlag.bits(me.flags)),
                 state.downReason.isEmpty(),
                 messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
-                        | (state.data.memory() == OwnData.Memory.TRUSTED ? 0 : BusHeader.RECALLS)
+                        | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECALLS)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
                         | BusHeader.COUNTS_NAMED_VOTERS | BusHeader.STORES_RECORDS | (me.witness ? BusHeader.WITNESS : 0)
                         | (settings.promised() ? BusHeader.HAS_PROMISE : 0),

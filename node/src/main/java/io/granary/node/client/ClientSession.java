@@ -509,7 +509,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private void endWith(String lastReply) {
         ChannelPipeline pipeline = context().pipeline();
         detach();
-        pipeline.addLast(new Farewell(lastReply));
+        pipeline.addLast(new LingeringClose(lastReply));
     }
 
     /** Whether the latest request with scripts was admitted as a write. */

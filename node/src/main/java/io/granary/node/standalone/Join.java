@@ -3,7 +3,7 @@ package io.granary.node.standalone;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientProfile;
-import io.granary.node.client.Farewell;
+import io.granary.node.client.LingeringClose;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Uncaught;
@@ -180,20 +180,20 @@ final class Join extends ChannelInboundHandlerAdapter {
         }
         dismissed = true;
         if (upstream == null) {
-            sayFarewell();
+            closeLingering();
         } else if (upstream.joined() && !finished) {
             upstream.finish();
         }
     }
 
     /** A reset would discard the replies of requests that have run. */
-    private void sayFarewell() {
+    private void closeLingering() {
         upstream = null;
         if (finished) {
             closeSoon(client);
         } else {
             leave();
-            client.pipeline().replace(this, null, new Farewell(""));
+            client.pipeline().replace(this, null, new LingeringClose(""));
         }
     }
 
@@ -301,7 +301,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             return;
         }
         if (dismissed || entrance.isDraining() || hasAbandonedPop() || (ownSession && entrance.endsOwnSessions())) {
-            sayFarewell();
+            closeLingering();
             return;
         }
         if (entrance.isServedHere()) {
@@ -437,7 +437,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             return;
         }
         if (ended.joined() && active && !finished) {
-            sayFarewell();
+            closeLingering();
             return;
         }
         if (ended.joined() || ended.givesBack() || mayHaveChanged(ended)) {

@@ -27,7 +27,7 @@ final class KeySource {
     private final NodeLog log;
     private final MemorySegment prefix;
     private final RecentKeys missing;
-    private final Breaker breaker = new Breaker();
+    private final CircuitBreaker breaker = new CircuitBreaker();
     private final Semaphore permits;
     private final AtomicInteger waiting = new AtomicInteger();
     private final LongAdder loaded = new LongAdder();

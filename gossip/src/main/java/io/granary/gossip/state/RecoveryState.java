@@ -22,10 +22,10 @@ import io.granary.gossip.ReplicationStatus;
  * their shard (OwnRole)     any       -> NEWCOMER -> ARRIVED -> SETTLED
  * }</pre>
  */
-public final class OwnData {
+public final class RecoveryState {
 
     /** How far this node relies on its nodes file. It only moves forward in this list. */
-    public enum Memory {
+    public enum NodesFileState {
         LOADED,
         /** This node has no write quorum, and has not heard yet whether the cluster has got the promise since. */
         UNCHECKED,
@@ -56,7 +56,7 @@ public final class OwnData {
     private final Node myself;
     private final Outbox out;
 
-    private Memory memory = Memory.LOADED;
+    private NodesFileState nodesFile = NodesFileState.LOADED;
     private Keys keys = Keys.LOADED;
     private boolean newcomer;
 
@@ -74,7 +74,7 @@ public final class OwnData {
     /** The shard has given up the writes of {@link #basis} after this offset. */
     private long offsetLimit = Long.MAX_VALUE;
 
-    OwnData(Node myself, Outbox out) {
+    RecoveryState(Node myself, Outbox out) {
         this.myself = myself;
         this.out = out;
     }
@@ -98,17 +98,17 @@ public final class OwnData {
 
     // -- the nodes file
 
-    public Memory memory() {
-        return memory;
+    public NodesFileState nodesFile() {
+        return nodesFile;
     }
 
     public boolean recalls() {
-        return memory == Memory.RECALLING;
+        return nodesFile == NodesFileState.RECALLING;
     }
 
-    public void enter(Memory next) {
-        require(next.compareTo(memory) > 0, memory, next);
-        memory = next;
+    public void enter(NodesFileState next) {
+        require(next.compareTo(nodesFile) > 0, nodesFile, next);
+        nodesFile = next;
     }
 
     // -- the keys
@@ -249,7 +249,7 @@ public final class OwnData {
 
     /** To be called after replication has got its role. Even a replica may learn that it has become a primary since its nodes file. */
     public void tellEndOfStart() {
-        if (starting && !isInDoubt() && memory == Memory.TRUSTED) {
+        if (starting && !isInDoubt() && nodesFile == NodesFileState.TRUSTED) {
             starting = false;
             tell(DataChange.STARTED);
         }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Notices that a source does not work. After several failures without a success, or if there is no connection, requests fail at once,
  * except one in each second that tries again.
  */
-final class Breaker {
+final class CircuitBreaker {
 
     private static final int FAILURES_MAX = 5;
     private static final long RETRY_MS = 1000;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-final class BreakerTest {
+final class CircuitBreakerTest {
 
-    private final Breaker breaker = new Breaker();
+    private final CircuitBreaker breaker = new CircuitBreaker();
 
     @Test
     void afterFiveFailuresOneRequestASecondTriesAgain() {

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * closed at once, they would see a reset instead of the last replies. So this handler closes only its own side, and drops what still
  * arrives.
  */
-public final class Farewell extends ChannelInboundHandlerAdapter {
+public final class LingeringClose extends ChannelInboundHandlerAdapter {
 
     /** How long the client may take to send the rest, or to read more of its replies. */
     private static final int TIMEOUT_SECONDS = 10;
@@ -28,14 +28,14 @@ public final class Farewell extends ChannelInboundHandlerAdapter {
     private boolean inputEnded;
 
     /** Creates the handler. {@code lastReply} has the format of the protocol, and is empty for none. */
-    public Farewell(String lastReply) {
+    public LingeringClose(String lastReply) {
         this.lastReply = lastReply;
     }
 
     /** Whether a connection is closed, or its socket has taken the last reply. From any thread. */
     public static boolean isOver(Channel channel) {
-        Farewell farewell = channel.pipeline().get(Farewell.class);
-        return !channel.isActive() || (farewell != null && farewell.allSent);
+        LingeringClose close = channel.pipeline().get(LingeringClose.class);
+        return !channel.isActive() || (close != null && close.allSent);
     }
 
     @Override

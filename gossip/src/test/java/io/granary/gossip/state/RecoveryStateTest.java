@@ -7,32 +7,32 @@ import io.granary.gossip.DataChange;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.state.OwnData.Memory;
+import io.granary.gossip.state.RecoveryState.NodesFileState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The table of docs/internals/protocols/start.md. */
-final class OwnDataTest {
+final class RecoveryStateTest {
 
     private final Node myself = new Node(new NodeId("5".repeat(40)), "", 0);
     private final Outbox out = new Outbox();
-    private final OwnData data = new OwnData(myself, out);
+    private final RecoveryState data = new RecoveryState(myself, out);
 
     @Test
     void aNodeThatRecallsNeitherServesNorVotesNorIsCopied() {
-        data.enter(Memory.RECALLING);
+        data.enter(NodesFileState.RECALLING);
         data.start(true);
         assertThat(told()).containsExactly(DataChange.DOUBTED);
         assertThat(List.of(data.mayServe(), data.mayVote())).containsOnly(false);
 
-        data.enter(Memory.TRUSTED);
+        data.enter(NodesFileState.TRUSTED);
         assertThat(told()).containsExactly(DataChange.STARTED);
         assertThat(List.of(data.mayServe(), data.mayVote())).containsOnly(true);
     }
 
     @Test
     void aPrimaryThatIsBehindOnlyVotesAndTellsTheOffsetOfItsStart() {
-        data.enter(Memory.TRUSTED);
+        data.enter(NodesFileState.TRUSTED);
         offsetAt(100);
         data.start(true);
         data.fallBehind();
@@ -82,11 +82,12 @@ final class OwnDataTest {
 
     @Test
     void otherTransitionsAreRefused() {
-        data.enter(Memory.TRUSTED);
+        data.enter(NodesFileState.TRUSTED);
         data.fallBehind();
         assertThatIllegalStateException().isThrownBy(data::presume).withMessageEndingWith("from BEHIND to PRESUMED");
         data.steppedDown();
-        List.<Runnable>of(() -> data.enter(Memory.RECALLING), () -> data.accept(false), data::presume, data::steppedDown, data::arrive)
+        List.<Runnable>of(() -> data.enter(NodesFileState.RECALLING), () -> data.accept(false), data::presume,
+                        data::steppedDown, data::arrive)
                 .forEach(transition -> assertThatIllegalStateException().isThrownBy(transition::run));
     }
 
