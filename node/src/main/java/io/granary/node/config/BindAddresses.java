@@ -61,6 +61,6 @@ public final class BindAddresses implements ValueSyntax {
 
     @Override
     public String shape() {
-        return "up to 16 addresses; one after a - may be missing on the machine";
+        return "up to 16 addresses; a leading - marks one as optional";
     }
 }

@@ -41,6 +41,6 @@ final class ClampedNumber implements NumberSyntax {
     @Override
     public String shape() {
         String highest = most == Long.MAX_VALUE ? "" : " and at most " + most;
-        return number.shape() + "; at least " + least + highest + " is obeyed";
+        return number.shape() + "; clamped to at least " + least + highest;
     }
 }

@@ -12,15 +12,14 @@ import java.util.List;
 /** The directives about the process as a whole. */
 final class GeneralDirectives {
     static final List<Directive> TABLE = List.of(
-            flag("daemonize", false,
-                    "Runs the node in the background. `bin/granary-server` does this.")
+            flag("daemonize", false, "Runs the node in the background. Implemented by `bin/granary-server`.")
                     .fixed().effective(),
             choice("supervised", "no",
-                    "Tells a service manager when the node is ready and when it stops.", "upstart", "systemd", "auto", "no")
+                    "Notifies the service manager when the node is ready and when it stops.", "upstart", "systemd", "auto", "no")
                     .fixed().effective(),
-            path("pidfile", "The file with the process ID of the running node.").fixed().effective(),
+            path("pidfile", "The file to which the node writes its process ID.").fixed().effective(),
             number("databases", 1, Integer.MAX_VALUE, 16,
-                    "The number of databases of a node outside of a cluster. In a cluster, `cluster-databases` counts.").fixed()
+                    "The number of databases with cluster mode disabled. See also `cluster-databases`.").fixed()
                     .effective(),
             flag("always-show-logo", false, "Prints the banner even if the log does not go to a terminal.").fixed().effective(),
             flag("set-proc-title", true, "Shows the role in the name of the process.").fixed(),
@@ -33,22 +32,25 @@ final class GeneralDirectives {
             number("shutdown-timeout", 0, Integer.MAX_VALUE, 10,
                     "Seconds that a shutdown waits for replicas to catch up.").effective(),
             of("shutdown-on-sigint", new ShutdownOptions(), "default",
-                    "The options of SHUTDOWN for SIGINT, as in `shutdown-on-sigterm`.").effective(),
+                    "The SHUTDOWN options to use on SIGINT; see `shutdown-on-sigterm`.").effective(),
             of("shutdown-on-sigterm", new ShutdownOptions(), "default",
-                    "The options of SHUTDOWN for SIGTERM. With `failover`, a replica in the cluster takes over first. With `safe`, "
-                            + "a primary with slots stays up.")
+                    "The SHUTDOWN options to use on SIGTERM. With `failover`, a cluster primary fails over first. With `safe`, a primary "
+                            + "that still owns slots keeps running.")
                     .effective(),
             choice("enable-protected-configs", "no",
-                    "Who may change `dir` and `dbfilename` with CONFIG SET.", "no", "yes", "local").fixed().effective(),
-            choice("enable-debug-command", "no", "Who may use DEBUG.", "no", "yes", "local").fixed().effective(),
+                    "Allows CONFIG SET to change `dir` and `dbfilename`; `local` allows it only on local "
+                            + "connections.", "no", "yes", "local").fixed().effective(),
+            choice("enable-debug-command", "no",
+                    "Allows the DEBUG command; `local` allows it only on local connections.", "no", "yes", "local").fixed().effective(),
             choice("enable-module-command", "no", "Who may load modules. Granary has none.", "no", "yes", "local").fixed(),
             text("locale-collate", "", "The locale for SORT ALPHA."),
             text("ignore-warnings", "", "Warnings that do not prevent the start."),
             flag("crash-log-enabled", true, "Writes a report if the process crashes. The JVM writes its own report."),
             flag("crash-memcheck-enabled", true, "Tests the memory after a crash."),
             flag("use-exit-on-panic", false, "Exits without a core dump after an internal error.").hidden().ofNode(),
-            flag("disable-thp", false, "Keeps the data out of transparent huge pages. Redis's default is `yes`, because its saves fork."
-                    + " For the JVM, put `-XX:-UseTransparentHugePages` into `JAVA_OPTS`.").effective().fixed(),
+            flag("disable-thp", false,
+                    "Disables transparent huge pages (THP) for the dataset. Redis defaults to `yes`, because it forks to save. To disable "
+                            + "them for the JVM too, add `-XX:-UseTransparentHugePages` to `JAVA_OPTS`.").effective().fixed(),
             flag("jemalloc-bg-thread", true,
                     "Lets a thread of jemalloc return memory to the system. Granary does not use jemalloc.").ofNode(),
             choice("oom-score-adj", "no",

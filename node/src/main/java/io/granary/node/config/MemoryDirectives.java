@@ -11,21 +11,20 @@ import java.util.List;
 final class MemoryDirectives {
     static final List<Directive> TABLE = List.of(
             of("memory-limit", new MemorySize(), "0",
-                    "The maximum memory of the whole node: data, buffers, scripts and the JVM. The limit of the container or the unit "
-                            + "applies if it is lower, or if this is 0.").effective().ofNode(),
+                    "The memory limit of the whole process: dataset, buffers, scripts and the JVM. The cgroup limit applies if it is "
+                            + "lower, or if this is 0.").effective().ofNode(),
             of("maxmemory", new SizeOrAuto(), "0",
-                    "The maximum memory for data; 0 for no limit. Above it, the node evicts keys or refuses writes. `auto` follows "
-                            + "`memory-limit`: 80 % of it, but at most 90 % less 150 MB, and 0 without a limit. A running "
-                            + "node reaches up to 25 GiB, or all memory of a larger machine if it has started with no limit or one above "
-                            + "12.8 GiB. It reports a limit that it cannot reach as the problem `maxmemory-unreachable`.")
+                    "The maximum dataset size, above which the node evicts keys or rejects writes; 0 for no limit. `auto` is 90% of the "
+                            + "memory limit minus 150 MB, up to 80% of that limit, or 0 if there is none. Raising it beyond 25 GiB [may "
+                            + "require a restart](limits.md#maximum-dataset-size).")
                     .effective().ofNode(),
             of("maxmemory-policy",
                     new OneOf("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
                             "allkeys-lru", "allkeys-lfu", "allkeys-random", "noeviction")
                             .and("volatile-lrm", "allkeys-lrm", "volatile-hits", "allkeys-hits"),
                     "noeviction",
-                    "Which keys the node evicts if the memory is full. LRM evicts the keys that were not written for the longest time. "
-                            + "`allkeys-hits` and `volatile-hits` weigh uses, idle time and size, for fewer misses.")
+                    "The eviction policy. The LRM policies evict the least recently modified keys. `allkeys-hits` and `volatile-hits` "
+                            + "weigh access frequency, idle time and size to improve the hit ratio.")
                     .effective(),
             of("memory-group", new MemoryGroupList(), "",
                     "A group of keys with its own limit and eviction policy. Each line adds a group.").effective(),
@@ -33,15 +32,13 @@ final class MemoryDirectives {
                     "Compresses values in memory with Zstandard and a trained dictionary. `no` is refused if the data would not fit "
                             + "(Granary).").effective(),
             number("maxmemory-samples", 1, 64, 5,
-                    "The number of keys that the node compares to find a key to evict. `allkeys-hits` and `volatile-hits` compare three "
-                            + "times as many.").effective(),
+                    "The number of keys sampled per eviction. `allkeys-hits` and `volatile-hits` sample three times as many.").effective(),
             number("maxmemory-eviction-tenacity", 0, 100, 10, "How long eviction may delay commands."),
-            number("lfu-log-factor", 0, Integer.MAX_VALUE, 10, "How slowly the access counter of a key grows.").effective(),
-            number("lfu-decay-time", 0, Integer.MAX_VALUE, 1,
-                    "Minutes after which the access counter of a key decreases.").effective(),
+            number("lfu-log-factor", 0, Integer.MAX_VALUE, 10,
+                    "The higher this factor, the more slowly a key's LFU counter grows.").effective(),
+            number("lfu-decay-time", 0, Integer.MAX_VALUE, 1, "Minutes after which a key's LFU counter is decremented.").effective(),
             number("active-expire-effort", 1, 10, 1,
-                    "How thoroughly the node looks for expired keys. With 1 they take up to about a tenth of the memory, with 10 a "
-                            + "hundredth.")
+                    "The effort spent on active expiry. Expired keys use up to about 10% of the memory at 1, and 1% at 10.")
                     .effective(),
             flag("lazyfree-lazy-eviction", false, "Frees evicted values in the background.").effective(),
             flag("lazyfree-lazy-expire", false, "Frees expired values in the background.").effective(),
@@ -57,15 +54,15 @@ final class MemoryDirectives {
                     + "default is `no`.")
                     .effective(),
             size("active-defrag-ignore-bytes", 1, Long.MAX_VALUE, 4 << 20,
-                    "The wasted memory below which `activedefrag` does nothing.").effective(),
+                    "The minimum fragmentation, in bytes, that starts active defragmentation.").effective(),
             number("active-defrag-threshold-lower", 0, 1000, 3,
-                    "The wasted memory at which `activedefrag` starts, in percent of the data.").effective(),
+                    "The minimum fragmentation, as a percentage of the dataset, that starts active defragmentation.").effective(),
             number("active-defrag-threshold-upper", 0, 1000, 5,
-                    "The wasted memory at which `activedefrag` uses its maximum effort, in percent of the data.").effective(),
+                    "The fragmentation percentage at which active defragmentation uses its maximum effort.").effective(),
             number("active-defrag-cycle-min", 1, 99, 1, "The minimum percentage of a core for `activedefrag`.").effective(),
             number("active-defrag-cycle-max", 1, 99, 25, "The maximum percentage of a core for `activedefrag`.").effective(),
             number("active-defrag-max-scan-fields", 1, Long.MAX_VALUE, 1000,
-                    "After about so many keys or parts of a value, `activedefrag` releases the lock of a slot.").effective());
+                    "The approximate number of keys or value chunks that `activedefrag` processes before it unlocks a slot.").effective());
 
     private MemoryDirectives() { }
 }

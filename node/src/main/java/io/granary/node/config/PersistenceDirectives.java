@@ -17,20 +17,19 @@ final class PersistenceDirectives {
                     "Save points: take an RDB snapshot after this many seconds if there were at least this many changes.").effective(),
             of("dbfilename", FreeText.any(TextRule.SNAPSHOT_NAME), "dump.rdb", "The name of the RDB file.")
                     .guarded().effective().ofNode(),
-            flag("stop-writes-on-bgsave-error", true, "Refuses writes after the last snapshot has failed.").effective(),
+            flag("stop-writes-on-bgsave-error", true, "Rejects writes if the last background save failed.").effective(),
             flag("rdbcompression", true, "Compresses strings in RDB files.").effective(),
-            flag("rdbchecksum", true,
-                    "Writes a checksum at the end of RDB files, and checks it when it loads them.").fixed().effective(),
+            flag("rdbchecksum", true, "Appends a checksum to RDB files, and verifies it on load.").fixed().effective(),
             choice("sanitize-dump-payload", "no",
                     "Checks the structure of values from RDB files and RESTORE.", "no", "yes", "clients"),
             flag("rdb-del-sync-files", false, "Deletes the RDB files of full syncs if the node has no other persistence."),
-            flag("rdb-save-incremental-fsync", true, "Syncs an RDB file to disk in parts while it is written.").effective(),
+            flag("rdb-save-incremental-fsync", true, "Calls fsync incrementally while an RDB file is written.").effective(),
             number("rdb-key-save-delay", Integer.MIN_VALUE, Integer.MAX_VALUE, 0,
                     "Microseconds to wait after each saved key, for tests.").hidden().effective().ofNode(),
             number("key-load-delay", Integer.MIN_VALUE, Integer.MAX_VALUE, 0,
                     "Microseconds to wait after each loaded key, for tests.").hidden().effective().ofNode(),
             size("loading-process-events-interval-bytes", 1024, Integer.MAX_VALUE, 2 << 20,
-                    "The size up to which a replica loads a snapshot from its primary without answering LOADING.")
+                    "The largest snapshot that a replica loads without replying LOADING to clients.")
                     .hidden().effective().ofNode(),
             flag("appendonly", false, "Enables AOF persistence, which logs every change to the "
                     + "append-only file.").keptWhileLoading().effective(),
@@ -41,23 +40,22 @@ final class PersistenceDirectives {
             choice("appendfsync", "everysec", "The fsync policy of the append-only file.", "everysec", "always", "no")
                     .effective(),
             flag("no-appendfsync-on-rewrite", false,
-                    "Does not sync the append-only file while the node writes a snapshot or a new base.").effective(),
+                    "Suspends fsync of the append-only file during background saves and AOF rewrites.").effective(),
             number("auto-aof-rewrite-percentage", 0, Integer.MAX_VALUE, 100,
-                    "The growth at which the node rewrites the append-only file; 0 for never.").effective(),
+                    "The growth since the last AOF rewrite that triggers the next one; 0 disables automatic rewrites.").effective(),
             size("auto-aof-rewrite-min-size", 0, Long.MAX_VALUE, 64 << 20,
-                    "The minimum size at which the node rewrites the append-only file.").effective(),
+                    "The minimum size of the append-only file for an automatic rewrite.").effective(),
             flag("aof-load-truncated", true, "Loads an append-only file whose last command is incomplete.").effective(),
             flag("skip-damaged-values", false, "Skips corrupt values in an RDB file, and failing writes in an "
                     + "append-only file, and logs their keys.").effective().ofNode(),
             flag("aof-use-rdb-preamble", true, "Writes the base of the append-only file as an RDB instead of commands.")
                     .effective(),
             flag("aof-timestamp-enabled", false, "Writes timestamps to the append-only file.").effective(),
-            flag("aof-rewrite-incremental-fsync", true,
-                    "Syncs the new base of the append-only file in parts while it is written.")
+            flag("aof-rewrite-incremental-fsync", true, "Calls fsync incrementally during an AOF rewrite.")
                     .effective(),
             number("last-backup", 0, Long.MAX_VALUE, 0,
-                    "When the last backup was taken, in Unix seconds; 0 for never. `granary backup` sets "
-                    + "it, and other programs that make backups can do so, too. CONFIG REWRITE leaves it out.").effective().note(),
+                    "The Unix time of the last backup, in seconds; 0 for never. Set by `granary backup`, or by your own backup tool. "
+                            + "CONFIG REWRITE does not persist it.").effective().note(),
             flag("aof-disable-auto-gc", false, "Keeps old append-only files, for tests.").hidden().effective());
 
     private PersistenceDirectives() { }

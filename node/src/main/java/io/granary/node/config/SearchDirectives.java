@@ -23,17 +23,20 @@ public final class SearchDirectives {
             number(DIALECT, 1, 4, DEFAULT.dialect(), "The dialect of a query without `DIALECT`.").effective(),
             choice(SCORER, DEFAULT.scorer(), "The scorer of a query without `SCORER`.", "BM25STD", "BM25STD.TANH", "BM25STD.NORM", "BM25",
                     "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE", "HAMMING").effective(),
-            number(TIMEOUT, 0, Long.MAX_VALUE, DEFAULT.timeoutMs(), "Milliseconds for a search without `TIMEOUT`; 0 for no limit.")
+            number(TIMEOUT, 0, Long.MAX_VALUE, DEFAULT.timeoutMs(), "The default query timeout in milliseconds; 0 for no limit.")
                     .effective(),
-            choice(ON_TIMEOUT, "return", "Whether a search returns rows or an error when its time is over.", "return", "fail",
+            choice(ON_TIMEOUT, "return", "Whether a query that times out returns partial results or an error.", "return", "fail",
                     "return-strict=return").effective(),
-            number(PREFIX, 1, Long.MAX_VALUE, DEFAULT.prefixMin(), "The fewest bytes beside the asterisk of a query such as `ab*`.")
+            number(PREFIX, 1, Long.MAX_VALUE, DEFAULT.prefixMin(),
+                    "The minimum length in bytes, excluding the asterisk, of a term such as `ab*`.")
                     .effective(),
-            number(EXPANSIONS, 1, Long.MAX_VALUE, DEFAULT.expansionsMax(), "The most words or tags of a node that a pattern finds.")
+            number(EXPANSIONS, 1, Long.MAX_VALUE, DEFAULT.expansionsMax(),
+                    "The maximum number of terms or tags that a pattern expands to on each node.")
                     .effective(),
             number(SEARCH_ROWS, -1, Long.MAX_VALUE, DEFAULT.searchRowsMax(), "The highest `LIMIT` of `FT.SEARCH`; -1 for no limit.")
                     .effective(),
-            number(AGGREGATE_ROWS, -1, Long.MAX_VALUE, -1, "The most rows of `FT.AGGREGATE`; -1 for no limit.").effective());
+            number(AGGREGATE_ROWS, -1, Long.MAX_VALUE, -1,
+                    "The maximum number of rows that `FT.AGGREGATE` returns; -1 for no limit.").effective());
 
     private final Configuration configuration;
 

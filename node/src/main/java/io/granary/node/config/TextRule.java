@@ -12,7 +12,7 @@ enum TextRule {
     /** A file name without a path. */
     SNAPSHOT_NAME("a file name"),
     LOG_NAME("a file name"),
-    LOG_FOLDER("a folder name"),
+    LOG_FOLDER("a directory name"),
     HOSTNAME("a host name"),
     NODENAME("a name"),
     /** Any text. Earlier releases accepted each one, so a file with it must still do. */

@@ -10,10 +10,10 @@ import java.util.List;
 final class ThreadDirectives {
     static final List<Directive> TABLE = List.of(
             of("io-threads", new CoreCount(), "auto",
-                    "The number of event loops. Each event loop reads, runs and answers the requests of its clients. `auto` is one "
-                            + "for each processor after the first, but at most 16, one for each 64 MB of memory, and one for each "
-                            + "16 MB of Java heap. The default without cluster mode is 1, as in Redis: with more event loops, the "
-                            + "commands of two connections may run in another order than they were sent.").fixed().effective(),
+                    "The number of event loops, which handle both I/O and command execution. `auto` is the number of cores minus one, "
+                            + "capped at 16, at one per 64 MB of memory, and at one per 16 MB of Java heap. With cluster mode disabled, "
+                            + "the default is 1, because several event loops can reorder commands from different "
+                            + "connections.").fixed().effective(),
             choice("io-transport", "auto",
                     "The kernel interface for socket I/O (Granary).", "auto", "epoll", "io_uring", "nio")
                     .fixed().effective(),

@@ -20,26 +20,26 @@ final class ValkeyDirectives {
             number("events-per-io-thread", 0, Integer.MAX_VALUE, 2,
                     "The number of events for which Valkey uses one more thread."),
             number("prefetch-batch-max-size", 0, 128, 16, "The maximum number of keys that are prefetched together."),
-            number("active-defrag-cycle-us", 0, 100_000, 200, "For how many microseconds at a time `activedefrag` works.").effective(),
+            number("active-defrag-cycle-us", 0, 100_000, 200, "The duration of one `activedefrag` cycle, in microseconds.").effective(),
             choice("cluster-config-save-behavior", "sync",
                     "What a node does if it cannot save nodes.conf. Granary continues, but does not vote.", "sync", "best-effort"),
             number("cluster-databases", 1, Integer.MAX_VALUE, 1,
-                    "The number of databases that clients of the cluster can select. All nodes need the same number. Each further database "
-                            + "may take 3 MB of the Java heap.").fixed().effective(),
+                    "The number of databases in cluster mode. Use the same value on all nodes. Each additional database can use 3 MB of "
+                            + "Java heap.").fixed().effective(),
             number("cluster-manual-failover-timeout", 1, Integer.MAX_VALUE, 5000,
                     "The timeout of CLUSTER FAILOVER in milliseconds. Granary uses 5000."),
             number("commandlog-request-larger-than", -1, Long.MAX_VALUE, 1_048_576,
-                    "The size from which a request is added to the log of large requests; -1 for none.").effective(),
+                    "The size threshold in bytes for the large-request log; -1 disables the log.").effective(),
             number("commandlog-reply-larger-than", -1, Long.MAX_VALUE, 1_048_576,
-                    "The size from which a reply is added to the log of large replies; -1 for none.").effective(),
+                    "The size threshold in bytes for the large-reply log; -1 disables the log.").effective(),
             number("commandlog-large-request-max-len", 0, Long.MAX_VALUE, 128,
-                    "The maximum number of entries in the log of large requests.").effective(),
+                    "The maximum number of entries in the large-request log.").effective(),
             number("commandlog-large-reply-max-len", 0, Long.MAX_VALUE, 128,
-                    "The maximum number of entries in the log of large replies.").effective(),
+                    "The maximum number of entries in the large-reply log.").effective(),
             optionalText("hash-seed", "The seed of the hash function of keys.").ofNode(),
             flag("import-mode", false,
-                    "Keeps the node from expiring and evicting keys while a tool copies data to it. Clients that have sent CLIENT "
-                            + "IMPORT-SOURCE ON see expired keys.").effective().ofNode(),
+                    "Suspends expiry and eviction while a tool imports data. Clients that have sent CLIENT IMPORT-SOURCE ON see expired "
+                            + "keys.").effective().ofNode(),
             choice("log-timestamp-format", "legacy", "The format of times in the log.", "legacy", "iso8601", "milliseconds"),
             flag("mptcp", false, "Listens with Multipath TCP.").ofNode(),
             flag("repl-mptcp", false, "Connects to the primary with Multipath TCP.").ofNode(),
@@ -52,10 +52,10 @@ final class ValkeyDirectives {
             number("slot-migration-max-failover-repl-bytes", -1, Long.MAX_VALUE, 0,
                     "The maximum number of unsent bytes at which a slot is handed over."),
             choice("tls-auth-clients-user", "off",
-                    "Logs in a client by its certificate. With `CN`, the user has the common name in the certificate.", "off", "CN")
+                    "With `CN`, authenticates a client as the ACL user named by its certificate's common name.", "off", "CN")
                     .effective(),
             number("tls-auto-reload-interval", 0, Integer.MAX_VALUE, 0,
-                    "Seconds between checks for replaced certificates and keys, which the node then loads; 0 for never.")
+                    "The interval in seconds at which changed certificates and keys are reloaded; 0 disables this.")
                     .effective(),
             size("cluster-slot-migration-handoff-max-lag-bytes", 0, Long.MAX_VALUE, 1_048_576,
                     "The number of unsent bytes at which writes are paused to hand a slot over (Redis 8)."),

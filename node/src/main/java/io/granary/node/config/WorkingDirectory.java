@@ -42,6 +42,6 @@ final class WorkingDirectory implements ValueSyntax {
 
     @Override
     public String shape() {
-        return "an existing folder";
+        return "an existing directory";
     }
 }

@@ -31,10 +31,10 @@ import org.junit.jupiter.api.TestFactory;
 final class FixedLimitsTest {
 
     private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";
-    private static final Set<String> LARGE = Set.of(REPLY, "scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`");
-    private static final String DICTIONARY = "words in a dictionary of a cluster";
-    private static final String COMPARED_NAME = "name of a compared key";
-    private static final String COMPARED_NAMES = "names that all comparisons at a node hold at one time";
+    private static final Set<String> LARGE = Set.of(REPLY, "`SCRIPT LOAD` cache size", "`FT.SUGGET` results");
+    private static final String DICTIONARY = "terms per dictionary in cluster mode";
+    private static final String COMPARED_NAME = "compared key length";
+    private static final String COMPARED_NAMES = "key names buffered per node";
     private static final Set<String> IN_CLUSTER = Set.of(DICTIONARY, COMPARED_NAME, COMPARED_NAMES);
 
     @TestFactory
@@ -56,11 +56,11 @@ final class FixedLimitsTest {
     /** These limits also count headers, or some bytes for each argument. */
     private static long slack(Row row) {
         return switch (row.limit()) {
-            case "unfinished request", "unsent messages of a subscriber", "all arguments of `CONFIG` or `ACL`", "arguments of `FT.CREATE`",
-                    "fields of one keyspace event" -> 4 * KB;
+            case "query buffer", "Pub/Sub output buffer", "`CONFIG` or `ACL` request size", "`FT.CREATE` request size",
+                    "field names per keyspace notification" -> 4 * KB;
             case REPLY -> MB;
             // two scripts of 500 KB leave 24 KB of each block unused
-            case "scripts of `SCRIPT LOAD`" -> 26 * MB;
+            case "`SCRIPT LOAD` cache size" -> 26 * MB;
             default -> 0;
         };
     }
@@ -77,18 +77,18 @@ final class FixedLimitsTest {
         String refusal(String limit, long size) {
             return switch (limit) {
                 case "clients" -> lowered("maxclients", 3, size, this::connect);
-                case "argument or value" -> lowered("proto-max-bulk-len", MB, size, this::announceValue);
-                case "unfinished request" -> lowered("client-query-buffer-limit", MB, size, this::sendInParts);
-                case "unsent messages of a subscriber" -> publish(size);
-                case "channel, pattern or watched key" -> error(client, "PUBLISH", text(size), "message");
-                case "arguments of a command without keys" -> error(client, words("PUBSUB NUMSUB", each(size - 2, _ -> "c")));
-                case "all arguments of `CONFIG` or `ACL`" -> error(client, words("CONFIG GET", names(size, 0)));
-                case "name of a client" -> error(client, "CLIENT", "SETNAME", text(size));
-                case "key with keyspace events" -> event("E$", "__keyevent@0__:set", "SET", text(size), "v");
-                case "fields of one keyspace event" -> event("Sh", "__subkeyspace@0__:k", "HSET", "k", text(size), "v");
-                case "memory groups beside `default`" ->
+                case "argument or value size" -> lowered("proto-max-bulk-len", MB, size, this::announceValue);
+                case "query buffer" -> lowered("client-query-buffer-limit", MB, size, this::sendInParts);
+                case "Pub/Sub output buffer" -> publish(size);
+                case "channel, pattern or watched key length" -> error(client, "PUBLISH", text(size), "message");
+                case "arguments per keyless command" -> error(client, words("PUBSUB NUMSUB", each(size - 2, _ -> "c")));
+                case "`CONFIG` or `ACL` request size" -> error(client, words("CONFIG GET", names(size, 0)));
+                case "client name length" -> error(client, "CLIENT", "SETNAME", text(size));
+                case "key length in a keyspace notification" -> event("E$", "__keyevent@0__:set", "SET", text(size), "v");
+                case "field names per keyspace notification" -> event("Sh", "__subkeyspace@0__:k", "HSET", "k", text(size), "v");
+                case "memory groups, excluding `default`" ->
                         firstError(client, size, i -> words("CONFIG SET memory-group", "g" + i + " pattern " + i + ":* limit 1mb"));
-                case "scripts of `SCRIPT LOAD`" ->
+                case "`SCRIPT LOAD` cache size" ->
                         names(size, 2).map(name -> error(client, "SCRIPT", "LOAD", "--" + name)).collect(joining());
                 case "error, status or log line of a script" ->
                         unless(reply(client, "EVAL", "return {ok = ARGV[1]}", "0", text(size)).text().length() == size);
@@ -98,44 +98,44 @@ final class FixedLimitsTest {
                 case COMPARED_NAME -> listForComparison(size);
                 case COMPARED_NAMES -> expectForComparison(size);
 
-                case "arrays and objects within each other" ->
+                case "document nesting depth" ->
                         error(client, "JSON.SET", "k", "$", "[".repeat((int) size) + "]".repeat((int) size));
-                case "steps of a path" -> error(client, "JSON.GET", "k", "$" + ".a".repeat((int) size));
-                case "filters and parentheses of a path within each other" -> error(client, "JSON.GET", "k", "$[?" + nested(size) + "]");
-                case "levels that a path and its filters descend together" -> descend((int) size);
-                case "length of a path" -> error(client, "JSON.GET", "k", "$." + text(size - 2));
+                case "segments per path" -> error(client, "JSON.GET", "k", "$" + ".a".repeat((int) size));
+                case "filter and parenthesis nesting depth" -> error(client, "JSON.GET", "k", "$[?" + nested(size) + "]");
+                case "traversal depth of a path, including its filters" -> descend((int) size);
+                case "path length" -> error(client, "JSON.GET", "k", "$." + text(size - 2));
 
-                case "fields of an index" -> create(each(size, i -> "f" + i + " NUMERIC").collect(joining(" ")));
-                case "`TEXT` fields of an index" -> create(each(size, i -> "f" + i + " TEXT").collect(joining(" ")));
-                case "components of a vector field" -> create("v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC L2 DIM " + size);
-                case "arguments of `FT.CREATE`" -> error(client, "FT.CREATE", "i", "PREFIX", "1", text(size), "SCHEMA", "f", "TAG");
-                case "query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", " ".repeat((int) size - 1) + "a");
-                case "levels of a query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", nested(size));
-                case "levels of an expression" -> create("f TEXT") + error(client, words("FT.AGGREGATE i * FILTER", nested(size)));
-                case "`GROUPBY` and `SORTBY` steps of a request" ->
+                case "fields per index" -> create(each(size, i -> "f" + i + " NUMERIC").collect(joining(" ")));
+                case "`TEXT` fields per index" -> create(each(size, i -> "f" + i + " TEXT").collect(joining(" ")));
+                case "vector field dimensions" -> create("v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC L2 DIM " + size);
+                case "`FT.CREATE` request size" -> error(client, "FT.CREATE", "i", "PREFIX", "1", text(size), "SCHEMA", "f", "TAG");
+                case "query length" -> create("f TEXT") + error(client, "FT.SEARCH", "i", " ".repeat((int) size - 1) + "a");
+                case "query nesting depth" -> create("f TEXT") + error(client, "FT.SEARCH", "i", nested(size));
+                case "expression nesting depth" -> create("f TEXT") + error(client, words("FT.AGGREGATE i * FILTER", nested(size)));
+                case "`GROUPBY` and `SORTBY` steps per request" ->
                         create("f TAG") + error(client, words("FT.AGGREGATE i *" + " GROUPBY 1 @f".repeat((int) size)));
-                case "value of a field" -> find("f TEXT", "*", "f", text(size));
-                case "texts of a key" ->
+                case "field value size" -> find("f TEXT", "*", "f", text(size));
+                case "indexed text per key" ->
                         find("a TEXT b TEXT c TEXT", "*", "a", text(12 * MB), "b", text(12 * MB), "c", text(size - 24 * MB));
-                case "word" -> find("f TEXT", "xx*", "f", text(size));
-                case "tag" -> find("f TAG", "*", "f", text(size));
-                case "tags in a field" -> find("f TAG", "*", "f", each(size, Integer::toString).collect(joining(",")));
-                case "points of a shape" -> find("f GEOSHAPE FLAT", "*", "f",
+                case "term length" -> find("f TEXT", "xx*", "f", text(size));
+                case "tag length" -> find("f TAG", "*", "f", text(size));
+                case "tags per field" -> find("f TAG", "*", "f", each(size, Integer::toString).collect(joining(",")));
+                case "points per shape" -> find("f GEOSHAPE FLAT", "*", "f",
                         each(size - 1, i -> i + " " + i * i).collect(joining(",", "POLYGON((", ",0 0))")));
-                case "rows of a search" -> create("f TAG") + error(client, words("FT.SEARCH i * LIMIT 0 " + size));
+                case "results per search" -> create("f TAG") + error(client, words("FT.SEARCH i * LIMIT 0 " + size));
                 case REPLY -> create("n TAG") + firstError(client, 512, i -> words("HSET k" + i + " n v f", text((size + i) / 512)))
                         + error(client, words("FT.AGGREGATE i * LOAD *"));
-                case "synonyms of an index" -> create("f TEXT") + error(client, words("FT.SYNUPDATE i g", each(size, i -> "w" + i)));
+                case "synonyms per index" -> create("f TEXT") + error(client, words("FT.SYNUPDATE i g", each(size, i -> "w" + i)));
                 case DICTIONARY -> addToDictionary(size);
-                case "open cursors of an index" -> openCursors(size);
-                case "results of `FT.SUGGET`" -> firstError(client, size, i -> words("FT.SUGADD k w" + i + " 1"))
+                case "open cursors per index" -> openCursors(size);
+                case "`FT.SUGGET` results" -> firstError(client, size, i -> words("FT.SUGADD k w" + i + " 1"))
                         + returns(size, "FT.SUGGET k w MAX " + size);
 
-                case "components of a vector" -> error(client, "VADD", "k", "FP32", text(4 * size), "e");
-                case "factors of a projection (`REDUCE`): its two dimensions, multiplied" ->
+                case "vector dimensions" -> error(client, "VADD", "k", "FP32", text(4 * size), "e");
+                case "`REDUCE` matrix size (input times output dimensions)" ->
                         error(client, words("VADD k REDUCE " + Math.ceilDiv(size, 8 * KB) + " FP32", "0".repeat(32 * KB), "e"));
-                case "filter expression" -> filter("{\"a\":1}", " ".repeat((int) size - 2) + ".a");
-                case "text or list in the attributes" -> filter("{\"a\":\"" + text(size) + "\"}", ".a != 'y'");
+                case "filter expression length" -> filter("{\"a\":1}", " ".repeat((int) size - 2) + ".a");
+                case "size of a string or array attribute" -> filter("{\"a\":\"" + text(size) + "\"}", ".a != 'y'");
                 default -> throw new AssertionError("no test tries the limit of " + limit);
             };
         }

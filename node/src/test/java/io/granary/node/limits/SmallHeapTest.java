@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SmallHeapTest {
 
-    private static final String REPLY_OF_NODE = "reply of one node to a search in a cluster";
+    private static final String REPLY_OF_NODE = "per-shard search reply";
     private static final String EVERYTHING = "everything together, also the keys of blocked clients and the prefixes of tracking";
 
     private SmallHeapNode node;
@@ -114,7 +114,7 @@ final class SmallHeapTest {
             case "watched keys" -> 1;
             case REPLY_OF_NODE -> 4 * KB;
             case "rows and groups of running searches" -> 10 * MB;
-            case "values of running scripts and functions", EVERYTHING -> 35 * MB;
+            case "Lua memory of running scripts and functions", EVERYTHING -> 35 * MB;
             default -> 0;
         };
     }
@@ -126,19 +126,19 @@ final class SmallHeapTest {
             case "fields of `HIMPORT PREPARE`" -> andReset(client, error(client, words("HIMPORT PREPARE s", names(size - 128 - 1, 128))));
             case "rows and groups of running searches" -> search(client, names(size, 0), "FT.AGGREGATE i * LOAD 1 f GROUPBY 1 @f");
             case REPLY_OF_NODE -> search(client, Stream.of(text(size)), "FT.SEARCH i *");
-            case "values of running scripts and functions" -> error(client, "EVAL", "return #string.rep('x', ARGV[1])", "0", "" + size);
+            case "Lua memory of running scripts and functions" -> error(client, "EVAL", "return #string.rep('x', ARGV[1])", "0", "" + size);
             case "arguments of one `redis.call`" -> error(client, "EVAL", """
                     local keys, left = {}, ARGV[1] - #'EXISTS'
                     local key = string.rep('x', 2^20)
                     while left > 0 do keys[#keys + 1], left = key:sub(1, left), left - #key end
                     return redis.call('EXISTS', unpack(keys))""", "0", "" + size);
-            case "text of a script" -> error(client, "EVAL", "--" + text(size - 2), "0");
-            case "code of a library" -> load(client, Stream.of(text(size)));
-            case "code of all libraries" -> load(client, each(20, i -> text((size + i) / 20 - (i < 19 ? 500 : 0))));
+            case "script size" -> error(client, "EVAL", "--" + text(size - 2), "0");
+            case "function library size" -> load(client, Stream.of(text(size)));
+            case "total size of function libraries" -> load(client, each(20, i -> text((size + i) / 20 - (i < 19 ? 500 : 0))));
             case "values that a JSON path with `..`, `*` or a filter visits" ->
                     error(client, "JSON.SET", "json", "$", each(size - 1, _ -> "true").collect(joining(",", "[", "]")))
                             + error(client, "JSON.GET", "json", "$[*]");
-            case "arguments of a request" -> announceKeys(client, size);
+            case "arguments per request" -> announceKeys(client, size);
             case EVERYTHING -> error(client, words("BLPOP", Stream.concat(names(size, 0), Stream.of("0.001"))));
             default -> throw new AssertionError("no test tries the limit of " + limit);
         };
