@@ -54,7 +54,7 @@ build() {
         # only a builder that was killed leaves its lock behind
         [ -d "$lock" ] || { echo "granary: the build of another process failed: see target/build.log" >&2; exit 1; }
         rm -rf "$lock"
-        mkdir "$lock" || { echo "granary: cannot build: $lock is in the way" >&2; exit 1; }
+        mkdir "$lock" || { echo "granary: cannot create the build lock $lock" >&2; exit 1; }
     fi
     echo $$ > "$lock/pid"
     trap 'rm -rf "$lock"' EXIT
@@ -77,7 +77,7 @@ build() {
 train_once() {
     [ "$home" != "$dist" ] && [ -z "${GRANARY_NO_BUILD:-}" ] && [ -w "$dist/lib" ] || return 0
     [ ! -f "$dist/lib/aot.release" ] && [ ! -f "$dist/lib/trained" ] || return 0
-    echo "granary: recording the classes of a start and a failover, once for this build" >&2
+    echo "granary: training the AOT cache for faster startup and failover, once per build" >&2
     choose_java granary
     "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$(class_path "$dist/lib" "$dist/lib/tools")" \
         io.granary.tools.aot.AotTraining "$dist" --short >&2 </dev/null || :

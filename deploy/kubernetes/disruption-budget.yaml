@@ -1,5 +1,5 @@
 # Rendered from the Helm chart by deploy/helm/render.
-# An update or a drain ends a ready pod only while all other pods are ready.
+# An update or a drain evicts a ready pod only while all other pods are ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

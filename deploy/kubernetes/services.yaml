@@ -1,5 +1,5 @@
 # Rendered from the Helm chart by deploy/helm/render.
-# Cluster clients begin here: redis://granary:6379
+# The seed address for cluster clients: redis://granary:6379
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 ---
-# Applications that cannot use a cluster: redis://granary-standalone:6379
+# Clients without cluster support: redis://granary-standalone:6379
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: standalone}
 ---
-# The names of the pods, such as granary-0.granary-nodes. The nodes look for each other before they are ready.
+# The DNS names of the pods, such as granary-0.granary-nodes. The nodes must resolve each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:

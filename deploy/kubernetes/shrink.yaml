@@ -1,11 +1,11 @@
-# Empties the last pods before the cluster shrinks: docs/operating/kustomize.md, "Scale in".
+# Drains the highest-numbered pods before a scale-in: docs/operating/kustomize.md, "Scale in".
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: granary-shrink
   labels: {app.kubernetes.io/name: granary-shrink}
 spec:
-  # Each attempt continues where the last one has stopped.
+  # Each retry resumes the migration.
   backoffLimit: 6
   template:
     metadata:
@@ -23,7 +23,7 @@ spec:
         - name: shrink
           image: granary:local
           env:
-            # The shape of the pods that stay.
+            # The topology after the scale-in.
             - {name: SHARDS, value: "3"}
             - {name: REPLICAS_EACH, value: "1"}
             # With TLS: --tls --cacert /etc/granary-tls/ca.crt

@@ -9,9 +9,9 @@ metadata:
 spec:
   serviceName: granary-nodes
   replicas: 6
-  # The nodes form the cluster when all of them answer.
+  # The cluster bootstraps only once all pods are running.
   podManagementPolicy: Parallel
-  # A rolling update would end a pod even if the other pod of its shard is down. The rollout evicts the pods instead.
+  # A rolling update would terminate a pod even if the other pod of its shard is down. The rollout evicts the pods instead.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app.kubernetes.io/name: granary}
@@ -21,7 +21,7 @@ spec:
         app.kubernetes.io/instance: granary
         app.kubernetes.io/name: granary
     spec:
-      # Time to hand over to a replica and to save the data.
+      # Allows time to fail over and save the dataset.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -65,10 +65,10 @@ spec:
             # The credentials of the node and of the granary CLI.
             - name: GRANARY_PASSWORD
               valueFrom: {secretKeyRef: {name: "granary", key: "password"}}
-            # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Secure the cluster bus".
+            # cluster-bus-secret. Adding it to a running cluster takes two rollouts: docs/operating/kubernetes.md, "Secure the cluster bus".
             - name: GRANARY_BUS_SECRET
               valueFrom: {secretKeyRef: {name: "granary-bus", key: secret, optional: true}}
-            # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/consistency.md.
+            # "on" enables strong consistency: docs/operating/consistency.md.
             - {name: GRANARY_PROMISE, value: ""}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -76,7 +76,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            # Kubernetes tells pods their zone from version 1.35 on. Before, the value is empty.
+            # Requires Kubernetes 1.35 or later; on older versions, the value is empty.
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
@@ -84,7 +84,7 @@ spec:
             - {name: bus, containerPort: 16379}
             - {name: standalone, containerPort: 6380}
             - {name: metrics, containerPort: 9121}
-          # A node answers while it loads its data. It has five minutes to start, because all pods may start at once on busy machines.
+          # A node responds while loading. Startup may take five minutes, because all pods may start at once on busy machines.
           startupProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 1
@@ -95,7 +95,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # An update restarts the next pod when this one serves clients, and has the data of its primary.
+          # A rollout proceeds to the next pod once this one serves clients and is in sync.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 2

@@ -1,4 +1,4 @@
-# The values from which deploy/helm/render makes this directory. They also adopt its installations: docs/operating/kustomize.md.
+# deploy/helm/render generates this directory from these values. Also use them to migrate to Helm: docs/operating/kustomize.md.
 shape: sharded
 promise: ""
 image: {tag: local}

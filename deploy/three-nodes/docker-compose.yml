@@ -4,9 +4,9 @@
 #                            from this machine       from containers on the network granary-three
 #   without cluster support  localhost:6381 to 6383  granary:6379
 #   with cluster support     localhost:7001 to 7003  node1:7001
-#   set up for Sentinel                              node1:26379, node2:26379 and node3:26379, with the name mymaster
+#   Sentinel clients                                 node1:26379, node2:26379 and node3:26379, with the name mymaster
 #
-# The variables are those of docker-compose.yml in the top folder. Here the promise is on, unless GRANARY_PROMISE is off.
+# Takes the same variables as the top-level docker-compose.yml. Strong consistency is enabled unless GRANARY_PROMISE is off.
 
 x-health: &health
   interval: 2s
@@ -22,7 +22,7 @@ x-node: &node
       BASE_IMAGE: ${BASE_IMAGE:-debian:bookworm-slim}
   mem_limit: 640m
   restart: unless-stopped
-  # Time to hand over to a replica and to save the data.
+  # Allows time to fail over and save the dataset.
   stop_grace_period: 30s
   environment:
     GRANARY_PASSWORD: ${GRANARY_PASSWORD:-}
@@ -61,7 +61,7 @@ x-node: &node
     - "2"
     - --cluster-init-voters
     - "3"
-    # Clients of the published ports come from the network's gateway, and are told localhost. Containers are told addresses.
+    # Clients of published ports arrive through the gateway, and are redirected to localhost. Containers get IP addresses.
     - --cluster-announce-hostname
     - localhost
     - --cluster-preferred-endpoint-type
@@ -112,7 +112,7 @@ networks:
     ipam:
       config:
         - subnet: ${GRANARY_NET:-172.30.78}.0/24
-          # other containers get addresses from here, so that none is in the way of a node
+          # dynamic addresses come from this range, so they cannot collide with a node's
           ip_range: ${GRANARY_NET:-172.30.78}.128/25
           gateway: ${GRANARY_NET:-172.30.78}.1
 

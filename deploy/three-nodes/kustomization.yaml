@@ -11,7 +11,7 @@ resources:
 configMapGenerator:
   - name: granary
     files: [granary.conf, tls.conf]
-# The image that docker/build-image makes. newName and newTag name the one in your registry.
+# The image built by docker/build-image. Set newName and newTag to use your registry.
 images:
   - name: granary
     newTag: local

@@ -1,5 +1,5 @@
 # Rendered from the Helm chart by deploy/helm/render.
-# Only the nodes reach the bus. This has an effect only if the network plugin enforces policies.
+# Only the nodes can reach the cluster bus. This has an effect only if the network plugin enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

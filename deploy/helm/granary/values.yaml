@@ -7,19 +7,19 @@ shape: three-nodes
 # These two override the numbers of three-nodes and sharded. The cluster has shards * (1 + replicasEach) pods.
 shards: null
 replicasEach: null
-# The memory request and limit of each pod, in Mi or Gi. maxmemory follows it.
+# The memory request and limit of each pod, in Mi or Gi. maxmemory is derived from it.
 memory: 512Mi
 # The CPU request of each pod, and its optional limit.
 cpu: 250m
 cpuLimit: null
 # Strong consistency: "on", "zones" or "off". With "", the cluster keeps its current setting. A cache ignores this value.
 promise: "on"
-# cluster-node-timeout. The readiness probe follows it.
+# cluster-node-timeout. The readiness probe's threshold scales with it.
 nodeTimeoutMs: 5000
-# Further directives, such as {maxmemory-policy: allkeys-hits}. A list repeats a directive, and "" is an empty argument.
+# Additional directives, such as {maxmemory-policy: allkeys-hits}. A list repeats a directive, and "" is an empty argument.
 directives: {}
 
-# NAME, which begins the names of all objects. The default is RELEASE-granary, or RELEASE if that ends with "granary".
+# NAME, the prefix of all resource names. The default is RELEASE-granary, or RELEASE if that ends with "granary".
 # It must not change after the installation.
 fullnameOverride: ""
 
@@ -97,7 +97,7 @@ backup:
   # With a cron schedule, such as "0 3 * * *", the CronJob NAME-backup runs granary backup.
   schedule: ""
   keep: 7d
-  # The claim for the backups.
+  # The PersistentVolumeClaim that stores the backups.
   existingClaim: ""
 
 # The pods of the hooks, the backups and helm test.
@@ -138,7 +138,7 @@ podAnnotations: {}
 affinity: {}
 # DoNotSchedule makes the even spread across machines mandatory.
 spreadPolicy: ScheduleAnyway
-# The time to hand over to a replica and to save the data.
+# Must allow time to fail over and save the dataset.
 terminationGracePeriodSeconds: 60
 extraEnv: []
 extraVolumes: []

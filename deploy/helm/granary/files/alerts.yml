@@ -1,16 +1,16 @@
-# Alert rules of Prometheus for Granary. docs/operating/administration.md explains the setup. The nodes belong to the job "granary".
+# Prometheus alerting rules for Granary. docs/operating/administration.md explains the setup. The nodes belong to the job "granary".
 #
 # Each node reports its own problems, with a code and their effect on clients. The rules select the problems by their effect, so they also
 # cover the codes of later releases. docs/operating/troubleshooting.md has an entry for each code.
 groups:
-  - name: granary-critical   # an operator has to act at once
+  - name: granary-critical   # these need immediate action
     rules:
       - alert: NodeDown
         expr: up{job="granary"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} does not answer Prometheus'
+          summary: '{{ $labels.instance }} is down or cannot be scraped'
           description: Start the node. `granary status` shows whether all slots are still served.
 
       - alert: NoNodes
@@ -18,10 +18,10 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: Prometheus knows no node of the job granary, so the other alerts cannot fire
-          description: &discovery Check whether the pods or machines still exist, and the service discovery of Prometheus.
+          summary: Prometheus has no targets in the job granary, so the other alerts cannot fire
+          description: &discovery Check whether the pods or machines still exist, and whether service discovery works.
 
-      # A new node that waits beside a working cluster is no outage.
+      # A new node that has not yet joined a healthy cluster is not an outage.
       - alert: SlotsNotServed
         expr: >-
           granary_problem_slots{effect="no-service"}
@@ -30,7 +30,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: reads and writes of {{ $value }} slots fail'
-          description: &check '`granary check` names the cause and the remedy.'
+          description: &check '`granary check` shows the cause and the remedy.'
 
       - alert: WritesRefused
         expr: granary_problem_slots{effect="no-writes"}
@@ -52,10 +52,10 @@ groups:
         expr: granary_problem_slots{code="certificate-expires", effect!="none"}
         labels: {severity: critical}
         annotations:
-          summary: 'A certificate of {{ $labels.instance }} has expired: new connections with TLS fail'
+          summary: 'A certificate of {{ $labels.instance }} has expired: new TLS connections fail'
           description: *check
 
-      # A node with a limit may fill it. It is in danger only when it uses its reserve.
+      # A node may run close to its memory limit. It is at risk only when it uses its reserve.
       - alert: ProcessMemoryHigh
         expr: >-
           (granary_memory_limit_used_bytes / granary_memory_limit_bytes and granary_memory_pressure >= 2)
@@ -63,8 +63,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} takes {{ $value | humanizePercentage }} of its memory, and may refuse requests or be killed'
-          description: MEMORY DOCTOR shows what takes the memory. Give the node more memory, or lower maxmemory.
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory, and may reject requests or be OOM-killed'
+          description: MEMORY DOCTOR breaks down the memory usage. Give the node more memory, or lower maxmemory.
 
   - name: granary-warning   # these can wait until the morning
     rules:
@@ -75,19 +75,19 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} reports {{ $labels.code }}: clients are served, but a part of the node fails or will fail'
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}: clients are served, but a component is failing or about to fail'
           description: *check
 
-      # Service discovery drops a deleted pod, so NodeDown cannot fire. The rule counts, because a restarted pod may have a new address.
+      # Service discovery drops a deleted pod, so NodeDown cannot fire. The rule counts targets, because a restart can change the address.
       - alert: NodesVanished
         expr: max_over_time(count by (job) (up{job="granary"})[1d:1m]) - count by (job) (up{job="granary"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Prometheus knows {{ $value }} nodes fewer than it did in the last 24 hours'
+          summary: '{{ $value }} nodes have disappeared from service discovery in the last 24 hours'
           description: *discovery
 
-      # The metric of the seconds also covers authorities that the node does not need. The problem does not.
+      # The expiry metric also covers CAs that the node does not use, whereas the problem code does not.
       - alert: CertificateExpires
         expr: >-
           granary_problem_slots{code="certificate-expires", effect="none"}
@@ -97,30 +97,30 @@ groups:
           summary: 'A certificate of {{ $labels.instance }} expires soon'
           description: *check
 
-      # A problem that comes and goes never lasts long enough for the rules above.
+      # A flapping problem never lasts long enough for the rules above.
       - alert: RequestsRefused
         expr: rate(redis_errors_total{job="granary", err=~"CLUSTERDOWN|MASTERDOWN|MISCONF|NOREPLICAS|OOM"}[2m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} answers {{ $value | humanize }} requests per second with {{ $labels.err }}'
-          description: The manual's page on troubleshooting explains the error.
+          summary: '{{ $labels.instance }} rejects {{ $value | humanize }} requests per second with {{ $labels.err }}'
+          description: Look up the error in docs/operating/troubleshooting.md.
 
       - alert: LongGcPause
         expr: granary_jvm_gc_recent_max_pause_seconds > 0.5
         labels: {severity: warning}
         annotations:
           summary: 'A GC pause has stopped {{ $labels.instance }} for {{ $value | humanizeDuration }} in the last ten minutes'
-          description: Look for large scripts and searches with `SLOWLOG GET`. The manual's page on limits lists the causes of GC pauses.
+          description: Look for large scripts and searches with `SLOWLOG GET`. docs/reference/limits.md lists the causes of GC pauses.
 
       - alert: ClientsRefused
         expr: increase(redis_rejected_connections_total{job="granary"}[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has refused connections'
-          description: Close idle clients, or raise maxclients and the limit of open files.
+          description: Close idle clients, or raise maxclients and the open files limit.
 
-      # Earlier than the node's own problem memory-full. A cache is always full, so the rule applies only to nodes that do not evict keys.
+      # Fires before the node reports memory-full. A cache is always full, so the rule applies only to nodes that do not evict keys.
       - alert: MemoryNearlyFull
         expr: >-
           redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
@@ -139,20 +139,20 @@ groups:
           summary: 'No replica is connected to the primary {{ $labels.instance }}'
           description: Start its replica, or add one with `granary add-node --replica`.
 
-      # The rule cannot wait, because the primary drops a silent replica after repl-timeout (60 s).
+      # No "for" clause, because the primary drops an unresponsive replica after repl-timeout (60 s).
       - alert: ReplicaLags
         expr: redis_connected_slave_lag_seconds{job="granary", slave_state="online"} > 15
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has not heard its replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} for {{ $value }} s'
-          description: Check the machine of the replica, and the network to it.
+          summary: '{{ $labels.instance }} has had no ACK from replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} for {{ $value }} s'
+          description: Check the replica's host and its network connection.
 
       # An upgrade may cost each replica one full sync.
       - alert: RepeatedFullSyncs
         expr: increase(granary_replica_full_syncs_total[1h]) > 2 + clamp_min(redis_connected_slaves, 1)
         labels: {severity: warning}
         annotations:
-          summary: 'The replicas of {{ $labels.instance }} copy all data again and again'
+          summary: 'The replicas of {{ $labels.instance }} are stuck in a full sync loop'
           description: *check
 
       # Only a standby has this metric, which is 0 until its first copy is complete.
@@ -182,5 +182,5 @@ groups:
         for: 5m
         labels: {severity: info}
         annotations:
-          summary: '{{ $labels.instance }} reports {{ $labels.code }}: the node works'
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}: no impact on clients'
           description: *check

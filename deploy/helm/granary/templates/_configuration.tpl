@@ -1,6 +1,6 @@
 {{/* The directives that only a starting node reads. Their change needs no restart. */}}
 {{- define "granary.formation" -}}
-# The cluster that the pods form at their first start.
+# The topology that the pods bootstrap on first startup.
 cluster-seed-nodes {{ include "granary.members" . }}
 cluster-init-primaries {{ include "granary.shards" . }}
 cluster-init-replicas {{ include "granary.replicasEach" . }}
@@ -10,10 +10,10 @@ cluster-init-voters 3
 {{- end }}
 
 {{- define "granary.directives" -}}
-# Follows the pod's memory limit: docs/operating/setup.md, "Resource requirements".
+# Derived from the pod's memory limit: docs/operating/setup.md, "Resource requirements".
 maxmemory auto
 {{- if include "granary.isCluster" . }}
-# A full node refuses writes. A cache takes allkeys-hits, and evicts keys instead.
+# A full node rejects writes. For a cache, use allkeys-hits to evict keys instead.
 maxmemory-policy noeviction
 appendonly yes
 {{- if eq .Values.shape "three-nodes" }}
@@ -28,7 +28,7 @@ cluster-node-timeout {{ int .Values.nodeTimeoutMs }}
 # Pods restart one at a time, so a full sync need not wait for other replicas.
 repl-diskless-sync-delay 0
 
-# The port for applications that cannot use a cluster.
+# The port for clients without cluster support.
 standalone-port 6380
 {{- if include "granary.hasSentinel" . }}
 # The port for Sentinel clients. The service name is mymaster.
@@ -43,7 +43,7 @@ save ""
 metrics-port 9121
 metrics-bind * -::*
 
-# Only encrypted connections, with the certificate in the Secret {{ include "granary.tlsSecret" . }}. All pods have to stop before this changes.
+# TLS only, with the certificate in the Secret {{ include "granary.tlsSecret" . }}. Stop all pods before you change this.
 {{ if not .Values.tls.enabled }}# {{ end }}include /etc/granary/tls.conf
 {{- if .Values.auth.asFiles }}
 # An image before 0.6.0 ignores password files. It refuses this default, and so never starts without a password.
@@ -68,14 +68,14 @@ include /etc/granary-users/users.conf
 {{- end }}
 
 {{- define "granary.tlsDirectives" -}}
-# Only encrypted connections. granary.conf includes this file. Clients need no certificate; "yes" demands one.
+# TLS only; included by granary.conf. For mutual TLS, set tls-auth-clients yes.
 port 0
 tls-port 6379
 tls-cert-file /etc/granary-tls/tls.crt
 tls-key-file /etc/granary-tls/tls.key
 tls-ca-cert-file /etc/granary-tls/ca.crt
 tls-auth-clients no
-# The nodes use a renewed certificate a minute after it has reached the pod.
+# A renewed certificate is reloaded within a minute of reaching the pod.
 tls-auto-reload-interval 60
 {{- if include "granary.isCluster" . }}
 
@@ -87,7 +87,7 @@ sentinel-port 0
 {{- if include "granary.hasSentinel" . }}
 sentinel-tls-port 26379
 {{- end }}
-# Clients compare the names in the certificate with the name that they connect to.
+# Clients verify the hostname against the certificate.
 cluster-preferred-endpoint-type hostname
 {{- end }}
 {{- end }}

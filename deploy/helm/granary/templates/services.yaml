@@ -1,5 +1,5 @@
 {{- $name := include "granary.name" . -}}
-# Cluster clients begin here: redis://{{ $name }}:6379
+# The seed address for cluster clients: redis://{{ $name }}:6379
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 ---
-# Applications that cannot use a cluster: redis://{{ $name }}-standalone:6379
+# Clients without cluster support: redis://{{ $name }}-standalone:6379
 apiVersion: v1
 kind: Service
 metadata:
@@ -33,7 +33,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: {{ if include "granary.isCluster" . }}standalone{{ else }}redis{{ end }}}
 ---
-# The names of the pods, such as {{ $name }}-0.{{ $name }}-nodes. The nodes look for each other before they are ready.
+# The DNS names of the pods, such as {{ $name }}-0.{{ $name }}-nodes. The nodes must resolve each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:

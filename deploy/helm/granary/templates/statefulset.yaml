@@ -11,9 +11,9 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ include "granary.pods" . }}
-  # The nodes form the cluster when all of them answer.
+  # The cluster bootstraps only once all pods are running.
   podManagementPolicy: Parallel
-  # A rolling update would end a pod even if the other pod of its shard is down. The rollout evicts the pods instead.
+  # A rolling update would terminate a pod even if the other pod of its shard is down. The rollout evicts the pods instead.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {{ include "granary.selector" . }}
@@ -23,7 +23,7 @@ spec:
       annotations:
         {{- merge (dict "granary.io/settings" (toJson $settings | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
-      # Time to hand over to a replica and to save the data.
+      # Allows time to fail over and save the dataset.
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       automountServiceAccountToken: false
       {{- include "granary.podSettings" . | nindent 6 }}
@@ -59,11 +59,11 @@ spec:
           env:
             {{- include "granary.accessEnv" . | nindent 12 }}
             {{- if $isCluster }}
-            # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Secure the cluster bus".
+            # cluster-bus-secret. Adding it to a running cluster takes two rollouts: docs/operating/kubernetes.md, "Secure the cluster bus".
             - name: GRANARY_BUS_SECRET
               {{- $bus := .Values.auth.busSecret }}
               valueFrom: {secretKeyRef: {name: {{ $bus | default (print $name "-bus") | quote }}, key: secret, optional: {{ empty $bus }}}}
-            # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/consistency.md.
+            # "on" enables strong consistency: docs/operating/consistency.md.
             - {name: GRANARY_PROMISE, value: {{ include "granary.promise" . | quote }}}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -71,7 +71,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            # Kubernetes tells pods their zone from version 1.35 on. Before, the value is empty.
+            # Requires Kubernetes 1.35 or later; on older versions, the value is empty.
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             {{- end }}
@@ -88,7 +88,7 @@ spec:
             {{- if include "granary.hasSentinel" . }}
             - {name: sentinel, containerPort: 26379}
             {{- end }}
-          # A node answers while it loads its data. It has five minutes to start, because all pods may start at once on busy machines.
+          # A node responds while loading. Startup may take five minutes, because all pods may start at once on busy machines.
           startupProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 1
@@ -99,7 +99,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # An update restarts the next pod when this one serves clients, and has the data of its primary.
+          # A rollout proceeds to the next pod once this one serves clients and is in sync.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 2
