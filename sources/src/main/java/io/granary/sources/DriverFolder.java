@@ -51,7 +51,7 @@ final class DriverFolder {
                     jars.add(url(file));
                 }
             } catch (IOException failure) {
-                throw new SourceSyntaxException("the folder " + folder + " cannot be read: " + failure.getMessage());
+                throw new SourceSyntaxException("the directory " + folder + " cannot be read: " + failure.getMessage());
             }
         }
         return jars;

@@ -109,7 +109,7 @@ final class NodesFileStore {
             case NodesFile.Loaded loaded -> {
                 if (settings.witness() && loaded.file().hasPartInData()) {
                     throw new IOException("cluster-witness yes needs a node without slots and without a primary, but " + file()
-                            + " has them. Remove the node from its cluster first, or start it with an empty folder");
+                            + " has them. Remove the node from its cluster first, or start it with an empty data directory");
                 }
                 if (loaded.warning() != null) {
                     log.warning("The cluster configuration file " + file() + " is damaged, its copy is used: "

@@ -178,7 +178,7 @@ public final class Backup {
         boolean other = isComplete()
                 || !Files.exists(folder.resolve(NodeList.NAME + DRAFT)) && !files(FILE_PREFIX + "*" + FILE_SUFFIX).isEmpty();
         if (other) {
-            throw new IOException(folder + " holds another backup, which is not overwritten; name a new folder");
+            throw new IOException(folder + " holds another backup, which is not overwritten; use a new directory");
         }
     }
 

@@ -15,7 +15,7 @@ public final class Reason {
 
     public static String of(Exception failure) {
         return switch (failure) {
-            case NoSuchFileException missing -> missing.getFile() + ": no such file or folder";
+            case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
             case AccessDeniedException refused -> refused.getFile() + ": permission denied";
             case FileAlreadyExistsException other -> other.getFile() + ": is there already, and something else";
             case UnknownHostException host -> "unknown host " + host.getMessage();

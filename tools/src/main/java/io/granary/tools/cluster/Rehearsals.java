@@ -30,7 +30,7 @@ public final class Rehearsals {
     public void await(Access access, Consumer<String> say) throws IOException {
         Deadline deadline = Deadline.inMs(LIMIT_MS);
         for (NodeReport node : rehearsing) {
-            say.accept("Waiting for the rehearsal of " + node.address() + ", at most " + LIMIT_MS / 1000 + " s");
+            say.accept("Waiting for the JIT warm-up of " + node.address() + ", at most " + LIMIT_MS / 1000 + " s");
             while (!deadline.passed() && stillRehearses(node, access)) {
                 Deadline.pause(POLL_MS);
             }

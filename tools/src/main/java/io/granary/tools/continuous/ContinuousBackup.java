@@ -171,7 +171,7 @@ public final class ContinuousBackup {
             for (String name : List.of(RECORDINGS, MOMENTS, SHARED, LOCK, "nodes.json")) {
                 if (Files.exists(folder.resolve(name))) {
                     throw new IOException(folder + " holds something else (" + name
-                            + "); name a new folder, or that of a continuous backup");
+                            + "); use a new directory, or that of a continuous backup");
                 }
             }
         }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "backup", description = "Backs up all primaries and the cluster topology to a directory.")
 final class BackupCommand implements Callable<Integer> {
 
-    @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] FOLDER",
+    @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] DIR",
             description = {ClusterOptions.ANY_SERVER, "followed by a directory that holds no other backup; it is created if necessary"})
     private List<String> words = List.of();
 
@@ -45,7 +45,7 @@ final class BackupCommand implements Callable<Integer> {
 
     @Option(names = "--keep", paramLabel = "TIME", converter = KeptTime.class,
             description = "retention period, such as 7d, 12h or 30m (default: keep everything). Without --continuous, this deletes "
-                    + "older backups of the cluster in directories next to FOLDER")
+                    + "older backups of the cluster in directories next to DIR")
     private @Nullable Duration keep;
 
     @Mixin
@@ -54,7 +54,7 @@ final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Words given = Words.of(words);
-        Path folder = Path.of(given.only(options.spec(), "the folder for the backup"));
+        Path folder = Path.of(given.only(options.spec(), "the backup directory"));
         if (continuous) {
             return record(folder, options.cluster(given.cluster()));
         }

@@ -28,7 +28,7 @@ final class ClusterOptions {
 
     /** The same for verbs that also accept a server without a cluster. */
     static final String ANY_SERVER =
-            "any node of the cluster, or a server without a cluster, also as HOST PORT (default: the cluster of `granary up`)";
+            "any node of the cluster, or a non-cluster server, also as HOST PORT (default: the cluster of `granary up`)";
 
     /** The tool treats a node as down if it does not answer an ordinary query within this time. */
     private static final int ANSWER_MS_MAX = 5000;
@@ -159,7 +159,7 @@ final class ClusterOptions {
         return survey;
     }
 
-    /** As {@link #survey}, also for a server without a cluster. A cluster must have formed. */
+    /** As {@link #survey}, also for a non-cluster server. A cluster must have formed. */
     Survey withServers(List<String> words) throws IOException {
         Seeds seeds = seeds(words);
         Survey survey = seeds.withServers(access());

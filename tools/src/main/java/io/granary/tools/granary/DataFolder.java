@@ -11,7 +11,7 @@ final class DataFolder {
 
     private static final Path INSTALLED_PROGRAMS = Path.of("/usr");
 
-    @Option(names = "--data", paramLabel = "FOLDER",
+    @Option(names = "--data", paramLabel = "DIR",
             description = "the data directory of the local cluster (default: data/ next to bin/, or ~/.local/share/granary for a "
                     + "system-wide installation)")
     private @Nullable Path folder;

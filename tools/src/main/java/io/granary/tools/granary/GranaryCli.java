@@ -30,7 +30,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "SUBCOMMAND",
         commandListHeading = "",
         exitCodeListHeading = "%nExit codes:%n",
-        exitCodeList = {"0:done", "1:failed", "2:wrong usage", "3:the cluster is not ok"})
+        exitCodeList = {"0:success", "1:failure", "2:invalid usage", "3:the cluster is not ok"})
 public final class GranaryCli {
 
     /** The verbs for one task. */

@@ -36,7 +36,7 @@ final class RejoinCommand implements Callable<Integer> {
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
-    @Option(names = "--surplus", required = true, paramLabel = "FOLDER",
+    @Option(names = "--surplus", required = true, paramLabel = "DIR",
             description = "a new directory for the surplus, with enough space for a full backup of the site")
     private Path folder = Path.of("");
 
@@ -136,7 +136,7 @@ final class RejoinCommand implements Callable<Integer> {
         Screen screen = options.screen();
         screen.say(screen.good("The surplus is in " + folder) + ": " + Table.counted(result.changed(), "changed key", "changed keys") + ", "
                 + Table.counted(result.deleted(), "deleted key", "deleted keys"));
-        screen.say(surplus.list() + " lists them, and granary restore reads the folder. " + surplus.site()
+        screen.say(surplus.list() + " lists them, and granary restore reads the directory. " + surplus.site()
                 + " is a backup of the whole site");
         screen.say("Changes of users, functions, indexes and settings are not listed, and are only in that backup");
         for (Gap gap : result.gaps()) {

@@ -57,7 +57,7 @@ final class RestoreCommand implements Callable<Integer> {
      */
     private record Source(Path folder, String task, List<Backup.Part> parts, SavedState shared, Writing writing) {}
 
-    @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] FOLDER",
+    @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] DIR",
             description = {ClusterOptions.ANY_NODE, "followed by the backup directory, or RDB files from any server"})
     private List<String> words = List.of();
 
@@ -95,12 +95,12 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Words given = Words.of(words);
         List<Path> paths = given.rest().stream().map(Path::of).toList();
-        Usage.require(options.spec(), !paths.isEmpty(), "missing: the folder of the backup");
+        Usage.require(options.spec(), !paths.isEmpty(), "missing: the backup directory");
         Path folder = paths.getFirst();
         Usage.require(options.spec(), !prefix.contains("{"), "--prefix must not contain {, which would change the slots of the keys");
         Usage.requireStandaloneServer(options.spec(), standaloneServer);
         boolean continuous = ContinuousBackup.isIn(folder);
-        Usage.require(options.spec(), time == null || continuous, "--at needs a folder of granary backup --continuous");
+        Usage.require(options.spec(), time == null || continuous, "--at needs a directory written by granary backup --continuous");
         Usage.require(options.spec(), time != null || !continuous, "missing: --at, the second to restore from this continuous backup");
         Seeds cluster = options.seeds(given.cluster());
         if (paths.size() > 1 || Files.isRegularFile(folder)) {
@@ -132,7 +132,7 @@ final class RestoreCommand implements Callable<Integer> {
         StringBuilder task = new StringBuilder("files ");
         List<Backup.Part> parts = new ArrayList<>();
         for (Path file : paths) {
-            Usage.require(options.spec(), !Files.isDirectory(file), file + " is a folder; only several RDB files can be restored at once");
+            Usage.require(options.spec(), !Files.isDirectory(file), file + " is a directory; specify either one directory or RDB files");
             parts.add(Backup.Part.checked(file, SlotSet.ALL, false));
             // a running server replaces its dump.rdb, and the new one must not continue the restoration of the old one
             task.append(file).append(" of ").append(Files.getLastModifiedTime(file)).append(' ');

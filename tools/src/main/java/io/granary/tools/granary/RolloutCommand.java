@@ -59,7 +59,7 @@ final class RolloutCommand implements Callable<Integer> {
             description = "the client port of the pods (default: ${DEFAULT-VALUE})")
     private int port;
 
-    @Option(names = "--service-account", paramLabel = "DIRECTORY",
+    @Option(names = "--service-account", paramLabel = "DIR",
             description = "the directory with the files token, ca.crt and namespace (default: where Kubernetes mounts them)")
     private Path account = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
 

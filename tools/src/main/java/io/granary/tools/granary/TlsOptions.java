@@ -21,7 +21,7 @@ final class TlsOptions {
             description = "a file of trusted CA certificates (PEM; default: the Java trust store)")
     private @Nullable Path authorities;
 
-    @Option(names = "--cacertdir", paramLabel = "FOLDER", description = "a directory of trusted CA certificates")
+    @Option(names = "--cacertdir", paramLabel = "DIR", description = "a directory of trusted CA certificates")
     private @Nullable Path authorityFolder;
 
     @Option(names = "--cert", paramLabel = "FILE", description = "the client certificate (PEM)")

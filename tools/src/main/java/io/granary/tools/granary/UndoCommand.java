@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
 final class UndoCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT",
-            description = "any node of the cluster, also as HOST PORT, or a server without a cluster "
+            description = "any node of the cluster, also as HOST PORT, or a non-cluster server "
             + "(default: the cluster of `granary up`)")
     private List<String> node = List.of();
 
@@ -108,7 +108,7 @@ final class UndoCommand implements Callable<Integer> {
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);
-            return tell(List.copyOf(done.values()), survey.command("restore", "FOLDER"), MemoryOption.hasKeptAll(memory, options.screen()));
+            return tell(List.copyOf(done.values()), survey.command("restore", "DIR"), MemoryOption.hasKeptAll(memory, options.screen()));
         }
     }
 

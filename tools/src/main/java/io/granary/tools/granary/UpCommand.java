@@ -276,7 +276,7 @@ final class UpCommand implements Callable<Integer> {
     /** Takes the data of the other cluster. The new cluster must not have data of its own. */
     private void take(ClusterCopy copy, String from) throws IOException {
         if (!copy.isUnfinished() && !LocalCluster.existing(data.path()).nodes().isEmpty()) {
-            throw new IOException(data.path() + " has a cluster already; name a new folder with --data");
+            throw new IOException(data.path() + " has a cluster already; use a new directory with --data");
         }
         RedisUri cluster;
         try {

@@ -55,7 +55,7 @@ public record PlanFile(Plan plan, Map<String, String> addresses) {
     /** Reads a document that {@link #write} has written. Any other content is an error. */
     public static PlanFile read(Path file) throws IOException {
         if (Files.isDirectory(file)) {
-            throw new IOException(file + " is no plan but a folder");
+            throw new IOException(file + " is a directory, not a plan");
         }
         try {
             return of(JSON.readTree(Files.readAllBytes(file)));

@@ -142,7 +142,7 @@ public final class Surplus {
                 throw new IOException(list() + " is missing");
             }
         } catch (IOException damage) {
-            throw new IOException(folder + " no longer holds the whole surplus, so name a new folder: " + damage.getMessage(), damage);
+            throw new IOException(folder + " no longer holds the whole surplus, so use a new directory: " + damage.getMessage(), damage);
         }
     }
 
@@ -153,7 +153,7 @@ public final class Surplus {
             new Backup(folder).requireNoOther();
             Path taken = Stream.of(list(), site(), logs()).filter(Files::exists).findFirst().orElse(null);
             if (taken != null) {
-                throw new IOException(taken + " exists, and is not overwritten; name a new folder");
+                throw new IOException(taken + " exists, and is not overwritten; use a new directory");
             }
             Path parent = Files.createDirectories(folder).toAbsolutePath().getParent();
             JsonFile.write(file, identity());
@@ -163,7 +163,7 @@ public final class Surplus {
         }
         JsonNode state = JsonFile.read(file);
         if (!isOwn(state)) {
-            throw new IOException(folder + " holds the surplus of another take-over, which is not overwritten; name a new folder");
+            throw new IOException(folder + " holds the surplus of another take-over, which is not overwritten; use a new directory");
         }
         return state;
     }

@@ -19,7 +19,7 @@ class ReasonTest {
         Path file = Files.createFile(folder.resolve("file"));
 
         assertThat(Reason.of(catchThrowableOfType(IOException.class, () -> Files.readAllBytes(missing))))
-                .isEqualTo(missing + ": no such file or folder");
+                .isEqualTo(missing + ": no such file or directory");
         assertThat(Reason.of(catchThrowableOfType(IOException.class, () -> Files.createDirectories(file))))
                 .isEqualTo(file + ": is there already, and something else");
         assertThat(Reason.of(new EOFException())).isEqualTo("EOFException");

@@ -57,7 +57,7 @@ class UndoVerbTest extends EmbeddedStories {
         keys.assertIntact();
         assertThat(Run.expecting(0, "status", any).out()).doesNotContain("FLUSHALL");
         assertThat(Run.expecting(0, "undo", any).out()).contains("0 keys are back")
-                .contains("No node has deleted keys any more. Restore a backup: granary restore " + any + " FOLDER");
+                .contains("No node has deleted keys any more. Restore a backup: granary restore " + any + " DIR");
     }
 
     @Simulated

@@ -158,9 +158,9 @@ class UsageTest {
         Path missing = folder.resolve("missing");
         Path script = Files.writeString(folder.resolve("script"), "export NAME=value\n");
         assertThat(Run.expecting(1, "apply", missing.toString()).err())
-                .isEqualTo("granary: " + missing + ": no such file or folder\n");
+                .isEqualTo("granary: " + missing + ": no such file or directory\n");
         assertThat(Run.expecting(1, "apply", folder.toString()).err())
-                .isEqualTo("granary: " + folder + " is no plan but a folder\n");
+                .isEqualTo("granary: " + folder + " is a directory, not a plan\n");
         assertThat(Run.expecting(1, "apply", script.toString()).err())
                 .startsWith("granary: " + script + " is no plan: ").contains("'export'").hasLineCount(1);
     }

@@ -32,7 +32,7 @@ class RehearsalStoryTest extends ClusterStories {
             // the second restart would only take time
             operator.failAfter(1);
             assertThat(Run.expecting(1, "upgrade", any, "--run", operator.script() + " {node}", "--same-version",
-                    "--timeout", PATIENCE_SECONDS).out()).contains("Waiting for the rehearsal of " + any);
+                    "--timeout", PATIENCE_SECONDS).out()).contains("Waiting for the JIT warm-up of " + any);
         }
         assertThat(Files.readString(replica.log())).containsSubsequence(ENDED, "Manual failover user request accepted");
 
