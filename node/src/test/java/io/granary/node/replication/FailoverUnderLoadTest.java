@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.TcpProxy;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -97,12 +98,13 @@ class FailoverUnderLoadTest {
     @Test
     void aPrimaryKeepsItsRoleIfNoReplicaCatchesUp() {
         try (Peer primary = Peer.start(Kind.GRANARY);
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(Kind.GRANARY)) {
             replica.follow(cable.port());
             replica.awaitLink();
             await().until(() -> primary.info("replication").get("slave0").contains("state=online"));
-            cable.freeze();
+            cable.silenceNewConnections();
+            cable.silenceOpenConnections();
             primary.ask("SET", "a", "b");
             assertThat(primary.text("FAILOVER", "TIMEOUT", "100")).isEqualTo("OK");
             assertThat(primary.text("SET", "a", "c")).isEqualTo("OK");
@@ -115,12 +117,13 @@ class FailoverUnderLoadTest {
     @Test
     void oneThatIsStoppedByHandGoesOnLeading() {
         try (Peer primary = Peer.start(Kind.GRANARY);
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(Kind.GRANARY)) {
             replica.follow(cable.port());
             replica.awaitLink();
             await().until(() -> primary.info("replication").get("slave0").contains("state=online"));
-            cable.freeze();
+            cable.silenceNewConnections();
+            cable.silenceOpenConnections();
             primary.ask("SET", "a", "b");
             assertThat(primary.text("FAILOVER")).isEqualTo("OK");
             assertThat(primary.text("FAILOVER")).isEqualTo("ERR FAILOVER already in progress.");

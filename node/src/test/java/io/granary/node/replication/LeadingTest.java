@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.TcpProxy;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +84,7 @@ class LeadingTest {
         long seed = Long.getLong("granary.seed", 1);
         try (Peer primary = Peer.start(Kind.GRANARY, "--cluster-enabled", clustered, "--repl-diskless-sync", diskless,
                         "--repl-backlog-size", "64mb");
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(kind);
                 ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
             if (clustered.equals("yes")) {
@@ -96,7 +97,7 @@ class LeadingTest {
             replica.awaitLink();
             for (int cuts = 0; cuts < 3; cuts++) {
                 long before = primary.count("sync_partial_ok");
-                cable.cut();
+                cable.disconnect();
                 await().until(() -> primary.count("sync_partial_ok") > before && replica.linkIsUp());
             }
             for (Future<?> writer : writers) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.node.kit.TcpProxy;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.CommandLine;
@@ -91,19 +92,19 @@ class ReplicationClientTest {
     @EitherServer
     void aReplicaGoesOnWhereItWasWhenTheLinkIsCut(Kind kind) {
         try (Peer primary = Peer.start(kind);
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(Kind.GRANARY)) {
             load(primary, 1, 200);
             replica.follow(cable.port());
             replica.awaitLink();
             for (int round = 1; round <= 5; round++) {
-                cable.breakAfter(500L * round);
+                cable.limitServerBytes(500L * round);
                 load(primary, 100 + round, 150);
                 fill(primary, "round" + round + "-", 50);
                 primary.ask("SELECT", Integer.toString(round % 2));
                 primary.ask("INCR", "counter");
-                cable.cut();
-                cable.hold();
+                cable.disconnect();
+                cable.heal();
                 replica.awaitSame(primary);
                 assertThat(replica.data()).as("round " + round).isEqualTo(primary.data());
             }
@@ -117,16 +118,16 @@ class ReplicationClientTest {
     @EitherServer
     void theOldDataAreServedUntilTheNewAreComplete(Kind kind) {
         try (Peer primary = Peer.start(kind);
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(Kind.GRANARY)) {
             fill(primary, "key", 3000);
             replica.ask("SET", "old", "data");
-            cable.breakAfter(20_000);
+            cable.limitServerBytes(20_000);
             replica.follow(cable.port());
-            await().until(() -> cable.connections() >= 3);
+            await().until(() -> cable.acceptedConnections() >= 3);
             assertThat(replica.data()).hasSize(1).containsKey("0 old");
             assertThat(replica.linkIsUp()).isFalse();
-            cable.hold();
+            cable.heal();
             replica.awaitSame(primary);
             assertThat(replica.data()).isEqualTo(primary.data()).hasSize(3000);
         }
@@ -136,13 +137,13 @@ class ReplicationClientTest {
     @EitherServer
     void aReplicaThatIsTooFarBehindGetsEverythingAnew(Kind kind) {
         try (Peer primary = Peer.start(kind, "--repl-backlog-size", "16384");
-                CutCable cable = new CutCable(primary.port());
+                TcpProxy cable = new TcpProxy(primary.port());
                 Peer replica = Peer.start(Kind.GRANARY)) {
             replica.follow(cable.port());
             replica.awaitLink();
-            cable.pull();
+            cable.cut();
             fill(primary, "key", 3000);
-            cable.plugIn();
+            cable.heal();
             replica.awaitSame(primary);
             assertThat(replica.data()).isEqualTo(primary.data()).hasSize(3000);
             assertThat(primary.count("sync_full")).isEqualTo(2);

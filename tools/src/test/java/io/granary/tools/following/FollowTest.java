@@ -217,7 +217,7 @@ class FollowTest {
     private static void failInTurn(Move move) throws IOException {
         move.line().cut();
         move.applications().awaitWrites(100);
-        move.line().mend();
+        move.line().heal();
         move.applications().awaitWrites(10);
         move.cluster().moveSlots(1000);
         move.awaitChanges();

@@ -35,7 +35,7 @@ class FollowThroughBreaksTest {
             move.fill(KEYS);
             move.startWriters(seed, PACE_NANOS);
 
-            move.line().failAfter(PART_BYTES);
+            move.line().failOnceAfter(PART_BYTES);
             move.follow();
             assertThat(move.line().willFail()).isFalse();
             assertThat(move.copies()).isEqualTo(2);
@@ -43,7 +43,7 @@ class FollowThroughBreaksTest {
             move.line().cut();
             move.applications().awaitWrites(20);
             move.fillBacklog();
-            move.line().mend();
+            move.line().heal();
             move.awaitChanges();
             assertThat(move.copies()).isEqualTo(3);
 
@@ -68,7 +68,7 @@ class FollowThroughBreaksTest {
 
             move.line().cut();
             TimeUnit.SECONDS.sleep(Integer.getInteger("granary.seconds", 600));
-            move.line().mend();
+            move.line().heal();
 
             move.applications().awaitWrites(20);
             move.awaitChanges();

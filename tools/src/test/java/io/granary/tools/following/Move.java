@@ -3,6 +3,7 @@ package io.granary.tools.following;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.kit.TcpProxy;
 import io.granary.resp.RequestEncoder;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -40,7 +41,7 @@ final class Move implements AutoCloseable {
     private final OldProgram program;
     private final int standaloneServer;
     private final NewCluster cluster;
-    private final Line line;
+    private final TcpProxy line;
     private final @Nullable TrialNode replica;
     private final Applications applications = new Applications();
     private volatile TrialNode server;
@@ -56,7 +57,7 @@ final class Move implements AutoCloseable {
         server = program.start(folder.resolve("old"), directives);
         String port = Integer.toString(server.address().port());
         replica = replicas ? program.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
-        line = new Line(server.address());
+        line = new TcpProxy(server.address().port());
         cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, StoryPromise.directives("--cluster-databases", "16",
                 "--enable-debug-command", "yes", "--cluster-shared", "functions")), List.of());
     }
@@ -94,14 +95,14 @@ final class Move implements AutoCloseable {
 
     /** Runs {@code granary follow}, which returns when the cluster has all keys. */
     void follow() {
-        List<String> words = new ArrayList<>(List.of("follow", line.address().toString(), cluster.any()));
+        List<String> words = new ArrayList<>(List.of("follow", line.address(), cluster.any()));
         if (standaloneServer > 0) {
             words.addAll(List.of("--standalone-server", Integer.toString(standaloneServer)));
         }
         Run.expecting(0, words.toArray(String[]::new));
     }
 
-    Line line() {
+    TcpProxy line() {
         return line;
     }
 

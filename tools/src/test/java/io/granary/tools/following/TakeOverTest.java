@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
+import io.granary.node.kit.TcpProxy;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
@@ -152,8 +153,8 @@ class TakeOverTest {
     private void stopDuringTakeOver(OldServer program, String stop) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start();
-            try (Line line = new Line(server.address())) {
-                Run.expecting(0, "follow", line.address().toString(), old.node());
+            try (TcpProxy line = new TcpProxy(server.address().port())) {
+                Run.expecting(0, "follow", line.address(), old.node());
                 line.before(PROOF, unchecked(() -> old.askCluster((Object[]) stop.split(" "))));
 
                 assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", "has stopped the following");
@@ -168,8 +169,8 @@ class TakeOverTest {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start();
             TrialNode replica = old.startReplicaOf(primary);
-            try (Line line = new Line(primary.address())) {
-                Run.expecting(0, "follow", line.address().toString(), old.node());
+            try (TcpProxy line = new TcpProxy(primary.address().port())) {
+                Run.expecting(0, "follow", line.address(), old.node());
                 line.before(PROOF, primary::kill);
 
                 assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over");
@@ -195,8 +196,8 @@ class TakeOverTest {
 
     @EachOldServer(except = "REDIS_6")
     void withoutTheReplyOfTheLeaderStoppedWritersProveNoRefusal(OldServer program) throws IOException {
-        try (OldSide old = new OldSide(program, folder); Line line = new Line(old.start().address())) {
-            Run.expecting(0, "follow", line.address().toString(), old.node());
+        try (OldSide old = new OldSide(program, folder); TcpProxy line = new TcpProxy(old.start().address().port())) {
+            Run.expecting(0, "follow", line.address(), old.node());
             line.before(PROOF, unchecked(() -> old.askCluster("CLIENT", "KILL", "TYPE", "normal")));
 
             Run run = Run.expecting(0, "take-over", old.node(), "--writers-stopped");
@@ -219,11 +220,11 @@ class TakeOverTest {
     private void refuseDuringCheck(OldServer program, String lagSeconds) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start("--min-replicas-max-lag", lagSeconds);
-            try (Line line = new Line(server.address())) {
+            try (TcpProxy line = new TcpProxy(server.address().port())) {
                 line.before("\r\nSET\r\n",
                         unchecked(() -> server.ask("CONFIG", "SET", "min-replicas-to-write", 1_000_000, "min-replicas-max-lag", 10)));
 
-                assertThat(old.askCluster("CLUSTER", "FOLLOW", "CHECK", Address.LOOPBACK, line.address().port())).contains("\"gaps\":[]");
+                assertThat(old.askCluster("CLUSTER", "FOLLOW", "CHECK", Address.LOOPBACK, line.port())).contains("\"gaps\":[]");
 
                 requireRefusal(server);
             }

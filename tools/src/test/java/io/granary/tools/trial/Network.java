@@ -1,27 +1,27 @@
 package io.granary.tools.trial;
 
-import java.io.IOException;
+import io.granary.node.kit.TcpProxy;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * The simulated network between the nodes of a trial. Each port of a node has a proxy port, called a gate, which the node
+ * The simulated network between the nodes of a trial. Each port of a node has a {@link TcpProxy}, whose port the node
  * announces as its own. Rules decide which nodes cannot reach each other. Clients of the tests always get through.
  *
- * <p>A gate learns from the first bytes which node has connected: a frame of the cluster bus begins with the name of its
+ * <p>A proxy learns from the first bytes which node has connected: a frame of the cluster bus begins with the name of its
  * sender, and a replica tells its primary the port on which it listens. Each rule holds for one direction of the traffic, on
  * connections that either node has opened. So a cut can be one-way.
  */
 public final class Network implements Cables, AutoCloseable {
 
-    /** What happens to the bytes from one node to another. */
-    enum Fate {
-        /** The bytes arrive. */
-        PASS,
+    /** What happens to the bytes from one node to another during a partition. */
+    private enum Fate {
         /** The bytes are lost, but the connection stays open. It is closed when the network heals. */
         DROP,
         /** The bytes arrive when the network heals, as on a TCP connection that survives a partition. */
@@ -30,20 +30,21 @@ public final class Network implements Cables, AutoCloseable {
 
     /** A client, or a connection whose node is not known yet. */
     static final int STRANGER = -1;
+    /** The number of bytes at the beginning of a connection that are searched for the node that has opened it. */
+    private static final int HEAD_BYTES = 2048;
+    private static final List<Pattern> MARKS = List.of(
+            Pattern.compile("^RCmb.{36}(.{40})", Pattern.DOTALL), Pattern.compile("listening-port\r\n\\$\\d+\r\n(\\d+)\r\n"));
 
     private record Direction(int from, int to) {}
 
-    private final List<Gate> gates = new ArrayList<>();
+    private final List<TcpProxy> proxies = new ArrayList<>();
     private final Map<String, Integer> nodes = new ConcurrentHashMap<>();
     private final Map<Direction, Fate> fates = new ConcurrentHashMap<>();
-    private final Set<ProxiedConnection> passages = ConcurrentHashMap.newKeySet();
-    private boolean closed;
 
-    /** Opens a gate in front of a port. Returns the port that the node must announce. */
-    int open(int node, int port) throws IOException {
-        Gate gate = new Gate(this, node, port);
-        gates.add(gate);
-        return gate.port();
+    /** Opens a proxy in front of a port. Returns the port that the node must announce. */
+    int open(int node, int port) {
+        proxies.add(new TcpProxy(port, () -> new Rules(node)));
+        return proxies.getLast().port();
     }
 
     /**
@@ -53,12 +54,6 @@ public final class Network implements Cables, AutoCloseable {
     void introduce(int node, String mark) {
         nodes.put(mark, node);
     }
-
-    int nodeOf(String mark) {
-        return nodes.getOrDefault(mark, STRANGER);
-    }
-
-    // ---- rules
 
     @Override
     public void cut(Collection<Integer> from, Collection<Integer> to) {
@@ -84,51 +79,50 @@ public final class Network implements Cables, AutoCloseable {
             fates.clear();
             notifyAll();
         }
-        passages.stream().filter(ProxiedConnection::hasHole).forEach(ProxiedConnection::close);
+        proxies.forEach(TcpProxy::disconnectLossy);
     }
 
     /** Whether an open connection has lost bytes. */
     boolean hasLostBytes() {
-        return passages.stream().anyMatch(ProxiedConnection::hasHole);
+        return proxies.stream().anyMatch(TcpProxy::hasLostBytes);
     }
 
-    Fate fate(int from, int to) {
-        return fates.getOrDefault(new Direction(from, to), Fate.PASS);
-    }
-
-    /** Waits until bytes may pass in this direction. Returns false if the network was closed meanwhile. */
-    synchronized boolean awaitPassage(int from, int to) throws InterruptedException {
-        while (!closed && fate(from, to) != Fate.PASS) {
+    private synchronized void awaitHealing(Direction direction) throws InterruptedException {
+        while (fates.containsKey(direction)) {
             wait();
         }
-        return !closed;
     }
 
-    // ---- connections
+    /** Applies the rules to one connection to a node. */
+    private final class Rules implements TcpProxy.Filter {
+        private final int node;
+        private final StringBuilder head = new StringBuilder();
+        private volatile int client = STRANGER;
 
-    /** Adds a connection. If the network has just been closed, the connection is closed as well. */
-    void entered(ProxiedConnection passage) {
-        passages.add(passage);
-        if (isClosed()) {
-            passage.close();
+        Rules(int node) {
+            this.node = node;
         }
-    }
 
-    private synchronized boolean isClosed() {
-        return closed;
-    }
-
-    void left(ProxiedConnection passage) {
-        passages.remove(passage);
+        @Override
+        public boolean passes(boolean toServer, byte[] bytes, int length) throws InterruptedException {
+            if (toServer && length > 0 && client == STRANGER && head.length() < HEAD_BYTES) {
+                head.append(new String(bytes, 0, Math.min(length, HEAD_BYTES), StandardCharsets.ISO_8859_1));
+                MARKS.stream().map(mark -> mark.matcher(head)).filter(Matcher::find)
+                        .forEach(mark -> client = nodes.getOrDefault(mark.group(1), STRANGER));
+            }
+            Direction direction = toServer ? new Direction(client, node) : new Direction(node, client);
+            Fate fate = fates.get(direction);
+            // a cut also hides the end of a stream
+            if (fate == Fate.HOLD || length < 0) {
+                awaitHealing(direction);
+            }
+            return fate != Fate.DROP;
+        }
     }
 
     @Override
     public void close() {
-        synchronized (this) {
-            closed = true;
-            notifyAll();
-        }
-        gates.forEach(Gate::close);
-        passages.forEach(ProxiedConnection::close);
+        proxies.forEach(TcpProxy::close);
+        heal();
     }
 }

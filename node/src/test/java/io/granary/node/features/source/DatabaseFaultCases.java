@@ -3,6 +3,7 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.TcpProxy;
 import io.granary.sources.Backend;
 import io.granary.sources.Backends;
 import io.granary.sources.Change;
@@ -122,20 +123,20 @@ abstract class DatabaseFaultCases {
 
     @Test
     void aConnectionWithoutAnAnswerToTheLoginIsGivenUp() throws Exception {
-        try (SilentProxy proxy = new SilentProxy(server.port()); Backend backend = open(proxy.port())) {
-            proxy.silent(true);
+        try (TcpProxy proxy = new TcpProxy(server.port()); Backend backend = open(proxy.port())) {
+            proxy.silenceNewConnections();
             assertThat(loads(backend)).isFalse();
-            proxy.silent(false);
+            proxy.heal();
             await().atMost(PATIENCE).until(() -> loads(backend));
         }
     }
 
     @Test
     void connectionsToAHostThatHasVanishedAreReplaced() throws Exception {
-        try (SilentProxy proxy = new SilentProxy(server.port()); Backend backend = open(proxy.port())) {
+        try (TcpProxy proxy = new TcpProxy(server.port()); Backend backend = open(proxy.port())) {
             loadAtOnce(backend);
-            assertThat(proxy.open()).isGreaterThan(1);
-            proxy.failOver(server.port());
+            assertThat(proxy.openConnections()).isGreaterThan(1);
+            proxy.silenceOpenConnections();
             long begin = System.nanoTime();
             await().atMost(PATIENCE).until(() -> loads(backend));
             // one request may have to wait for its whole time, but not one for each connection
