@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.WriteHistory;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
@@ -28,7 +29,8 @@ final class AvailabilityOracle {
     private static final String KEY = "jobs";
     private static final int REST_MS = 100;
 
-    private final Set<String> acknowledged = new HashSet<>();
+    private final WriteHistory<String> history = new WriteHistory<>();
+    private final Set<String> forgiven = new HashSet<>();
     private final List<SimulatedServer> nodes = new ArrayList<>();
     private final Set<SimulatedServer> damaged = new HashSet<>();
     private final List<String> singleCopies = new ArrayList<>();
@@ -56,7 +58,7 @@ final class AvailabilityOracle {
             while (!stopped) {
                 int job = ++sent;
                 if (!client.ask("SADD", KEY, name(job)).isError()) {
-                    acknowledged.add(name(job));
+                    history.acknowledge(name(job));
                     countCopies(name(job));
                     latest = job;
                     latestPort = node.port();
@@ -126,21 +128,20 @@ final class AvailabilityOracle {
     }
 
     private boolean readsAllWrites() throws IOException {
-        Set<String> lost = new HashSet<>(acknowledged);
+        WriteHistory<String> earlier = history.requiring(ack -> !forgiven.contains(ack.write()));
         try (Connection client = Connection.to(latestPort)) {
             Frame jobs = client.ask("SMEMBERS", KEY);
             if (jobs.isError()) {
                 return false;
             }
-            jobs.items().forEach(job -> lost.remove(job.text()));
+            assertThat(earlier.checkSet(jobs.items().stream().map(Frame::text).toList())).isEmpty();
+            return true;
         }
-        assertThat(lost).withFailMessage("LOST %d of %d acknowledged writes", lost.size(), acknowledged.size()).isEmpty();
-        return true;
     }
 
     /** Without a write quorum, a failover may lose the last write. */
     void forgiveLatestWrite() {
-        acknowledged.remove(name(latest));
+        forgiven.add(name(latest));
     }
 
     void stop() {

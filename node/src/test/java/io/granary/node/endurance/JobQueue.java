@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.WriteHistory;
 import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class JobQueue {
 
     private final DurableCluster cluster;
     private final IntSupplier port;
-    private final Set<String> accepted = ConcurrentHashMap.newKeySet();
+    private final WriteHistory<String> accepted = new WriteHistory<>();
     private final Set<String> finished = ConcurrentHashMap.newKeySet();
     private final List<String> errors = new CopyOnWriteArrayList<>();
     private final AtomicInteger runs = new AtomicInteger();
@@ -89,7 +90,7 @@ final class JobQueue {
         if (isError(reply)) {
             return 0;
         }
-        accepted.addAll(batch);
+        batch.forEach(accepted::acknowledge);
         return Integer.parseInt(reply.substring("(integer) ".length()));
     }
 
@@ -128,7 +129,8 @@ final class JobQueue {
         over = true;
         cluster.await("the clients end", () -> clients.stream().noneMatch(Thread::isAlive));
         assertThat(errors).as("errors, which end a worker of Celery").isEmpty();
-        assertThat(accepted).hasSizeGreaterThan(BACKLOG).filteredOn(job -> !finished.contains(job)).as("lost jobs").isEmpty();
+        assertThat(accepted.count()).isGreaterThan(BACKLOG);
+        assertThat(accepted.lost(finished::contains)).as("lost jobs").isEmpty();
         return runs.get() - finished.size();
     }
 }

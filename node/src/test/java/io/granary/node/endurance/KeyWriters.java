@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.WriteHistory;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class KeyWriters {
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final DurableCluster cluster;
-    private final List<String> acknowledged = new ArrayList<>();
+    private final WriteHistory<String> history = new WriteHistory<>();
     private int keys;
     /** Writers of an earlier round end. */
     private int round;
@@ -38,7 +39,7 @@ final class KeyWriters {
         for (String tag : TAGS) {
             List<String> old = Stream.generate(() -> tag + "old" + keys++).limit(OLD_KEYS).toList();
             require(tag, Stream.concat(Stream.of("MSET"), old.stream().flatMap(key -> Stream.of(key, key))));
-            acknowledged.addAll(old);
+            old.forEach(history::acknowledge);
         }
     }
 
@@ -80,7 +81,11 @@ final class KeyWriters {
     private boolean writeNewKey(ClusterClient client, String tag) {
         String key = tag + keys++;
         try {
-            return client.askFollowingAsk("SET", key, key).text().equals("OK") && acknowledged.add(key);
+            boolean acknowledged = client.askFollowingAsk("SET", key, key).text().equals("OK");
+            if (acknowledged) {
+                history.acknowledge(key);
+            }
+            return acknowledged;
         } catch (IOException _) {
             return false;
         }
@@ -112,7 +117,7 @@ final class KeyWriters {
     /** Reads the acknowledged keys one by one, as in a slot that moves. Returns false after an error, and fails if a key is missing. */
     boolean findsEachKey() {
         try (ClusterClient client = client(() -> false)) {
-            for (String key : acknowledged.stream().filter(each -> each.startsWith(TAGS.getFirst())).toList()) {
+            for (String key : history.requiring(ack -> ack.write().startsWith(TAGS.getFirst())).acknowledged()) {
                 Frame value = client.askFollowingAsk("GET", key);
                 if (value.isError()) {
                     return false;
@@ -131,15 +136,11 @@ final class KeyWriters {
         writeToEachSlot();
         List<String> lost = new ArrayList<>();
         for (String tag : TAGS) {
-            List<String> expected = acknowledged.stream().filter(key -> key.startsWith(tag)).toList();
-            List<Frame> values = require(tag, Stream.concat(Stream.of("MGET"), expected.stream())).items();
-            List<String> missing = new ArrayList<>(expected);
-            missing.removeAll(values.stream().filter(Frame.Bulk.class::isInstance).map(Frame::text).toList());
-            if (!missing.isEmpty()) {
-                lost.add("%d of %d acknowledged keys of %s, first %s".formatted(missing.size(), expected.size(), tag, missing.getFirst()));
-            }
+            WriteHistory<String> expected = history.requiring(ack -> ack.write().startsWith(tag));
+            List<Frame> values = require(tag, Stream.concat(Stream.of("MGET"), expected.acknowledged().stream())).items();
+            lost.addAll(expected.checkSet(values.stream().filter(Frame.Bulk.class::isInstance).map(Frame::text).toList()));
         }
-        assertThat(lost).withFailMessage("LOST %s", lost).isEmpty();
+        assertThat(lost).withFailMessage("%s", String.join("; ", lost)).isEmpty();
     }
 
     /** Also requires that the cluster heals, that its replicas equal their primaries, and that no node has logged a fault. */

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TcpProxy;
@@ -10,7 +11,6 @@ import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,16 +22,14 @@ class FailoverUnderLoadTest {
     private static final int QUESTION_BYTES = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".length();
 
     /** A client that increments a counter on the current primary of two servers. */
-    private static final class Counting {
+    private static final class Counting extends ClientThreads {
 
-        private final AtomicBoolean stopped = new AtomicBoolean();
         private final AtomicLong acknowledged = new AtomicLong();
-        private final Thread thread;
 
         Counting(Peer one, Peer other) {
-            thread = Thread.ofVirtual().start(() -> {
+            startThread("counter", () -> {
                 int port = one.port();
-                while (!stopped.get()) {
+                while (!isStopped()) {
                     port = count(port) ? port : port == one.port() ? other.port() : one.port();
                 }
             });
@@ -40,7 +38,7 @@ class FailoverUnderLoadTest {
         /** Increments the counter until the server returns an error. Then returns false. */
         private boolean count(int port) {
             try (Connection connection = Connection.to(port)) {
-                while (!stopped.get()) {
+                while (!isStopped()) {
                     Frame reply = connection.ask("INCR", "counter");
                     if (reply.isError()) {
                         return false;
@@ -57,16 +55,11 @@ class FailoverUnderLoadTest {
             long wanted = acknowledged.get() + count;
             await().until(() -> acknowledged.get() >= wanted);
         }
-
-        void stop() throws InterruptedException {
-            stopped.set(true);
-            thread.join();
-        }
     }
 
     @ParameterizedTest
     @EitherServer
-    void nothingThatWasAcknowledgedIsLost(Kind kind) throws InterruptedException {
+    void nothingThatWasAcknowledgedIsLost(Kind kind) {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             other.follow(one.port());
             other.awaitLink();

@@ -1,5 +1,6 @@
 package io.granary.tools.following;
 
+import io.granary.node.kit.ClientThreads;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Access;
@@ -18,12 +19,11 @@ import org.jspecify.annotations.Nullable;
  * An application that writes numbers to a list, each once and in order, and changes keys of all types in between. When the old server
  * refuses writes, it goes on at the new place with another list. So a number that is missing or doubled in the two lists is a fault.
  */
-final class NumberedWriter implements AutoCloseable {
+final class NumberedWriter extends ClientThreads {
 
     private static final Access ACCESS = Access.within(20_000);
     /** The beginning of the keys that are written only to the new place. */
     static final String LATER = "later:";
-    private static final int JOIN_MS = 30_000;
     private static final long RETRY_NANOS = 2_000_000;
     private static final int TRIES = 5;
 
@@ -38,7 +38,6 @@ final class NumberedWriter implements AutoCloseable {
     private volatile boolean moved;
     private volatile boolean held;
     private volatile boolean standsStill;
-    private volatile boolean ended;
     private volatile long waitedNanos;
     private volatile long longestNanos;
     private volatile @Nullable Throwable fault;
@@ -66,7 +65,7 @@ final class NumberedWriter implements AutoCloseable {
         this.old = old;
         this.place = place;
         types = new EveryType(name, new Random(seed + name.hashCode()));
-        thread = Thread.ofPlatform().daemon().name(name).start(this::run);
+        thread = startThread(name, this::run);
     }
 
     int database() {
@@ -122,10 +121,10 @@ final class NumberedWriter implements AutoCloseable {
 
     private void run() {
         try {
-            while (!ended && !moved) {
+            while (!isStopped() && !moved) {
                 writeToOldServer();
             }
-            while (!ended) {
+            while (!isStopped()) {
                 writeLater();
                 LockSupport.parkNanos(paceNanos);
             }
@@ -142,7 +141,7 @@ final class NumberedWriter implements AutoCloseable {
             Frame last = connection.call("LINDEX", list(), -1);
             // a write whose reply was lost in a failure may have been done
             written = last instanceof Frame.Null ? 0 : Integer.parseInt(last.text());
-            while (!ended) {
+            while (!isStopped()) {
                 standsStill = held;
                 if (held) {
                     LockSupport.parkNanos(RETRY_NANOS);
@@ -207,20 +206,5 @@ final class NumberedWriter implements AutoCloseable {
                 throw new ErrorReply(message);
             }
         }
-    }
-
-    /** Stops writing. */
-    void stop() {
-        ended = true;
-        try {
-            thread.join(JOIN_MS);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    @Override
-    public void close() {
-        stop();
     }
 }

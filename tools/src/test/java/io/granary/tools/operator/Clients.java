@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.kit.WriteHistory;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -15,7 +16,6 @@ import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,7 +30,7 @@ final class Clients {
     private static final int PREPARED_CONNECTIONS = 8;
 
     private final Site site;
-    private final List<Write> writes = new CopyOnWriteArrayList<>();
+    private final WriteHistory<Write> writes = new WriteHistory<>();
     private int numbers;
     private SlotSet moving = SlotSet.EMPTY;
     private List<SimulatedServer> target = List.of();
@@ -79,7 +79,7 @@ final class Clients {
             List<SimulatedServer> nodes = site.shards().get(shard);
             if (shard == 0) {
                 Site.call(site.standalonePort(nodes.getFirst()), "SET", "first", "value");
-                writes.add(new Write("first", STANDALONE_SLOT, true, true));
+                writes.acknowledge(new Write("first", STANDALONE_SLOT, true, true));
             }
             int slot = site.firstSlot(shard) + 1;
             try (Connection primary = Site.connect(nodes.getFirst().port())) {
@@ -90,7 +90,7 @@ final class Clients {
                     primary.call("WAITAOF", 1, nodes.size() - 1, 0);
                 }
             }
-            writes.add(new Write(TAGS[slot], slot, false, true));
+            writes.acknowledge(new Write(TAGS[slot], slot, false, true));
             for (SimulatedServer node : nodes) {
                 Site.call(node.port(), "SAVE");
             }
@@ -181,7 +181,7 @@ final class Clients {
     private Attempt attempt(int port, Write write, SlotSet slots, boolean lasting) {
         boolean written = succeeds(port, "SET", write.key, "value");
         if (written && lasting) {
-            writes.add(write);
+            writes.acknowledge(write);
         }
         // A standalone port that refuses the write has failed already. A linearizable read of an unconfirmed write fails with that write.
         boolean read = written ? succeeds(port, "GET", write.key) : !write.standalone && succeeds(port, "GET", TAGS[write.slot - 1]);
@@ -207,14 +207,11 @@ final class Clients {
         List<Write> missing = new ArrayList<>();
         for (SimulatedServer server : site.answering()) {
             SlotSet slots = ownSlots(server);
-            for (Write write : writes) {
+            missing.addAll(writes.lost(write -> {
                 boolean excused = givenUp.contains(write.slot) && (!write.everywhere || hasLostAShard(write.slot));
-                if (slots.contains(write.slot) && !excused
-                        && Site.call(write.standalone ? site.standalonePort(server) : server.port(), "GET",
-                                write.key) instanceof Frame.Null) {
-                    missing.add(write);
-                }
-            }
+                return !slots.contains(write.slot) || excused || !(Site.call(
+                        write.standalone ? site.standalonePort(server) : server.port(), "GET", write.key) instanceof Frame.Null);
+            }));
         }
         assertThat(missing).as("acknowledged writes that are gone; the commands have named a loss for the slots %s",
                 givenUp.ranges()).isEmpty();

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.WriteHistory;
+import io.granary.node.kit.WriteHistory.Ack;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -15,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +29,9 @@ final class ListWriters implements AutoCloseable {
     private static final int PERIOD_MS = 20;
     private static final int ANSWER_MS = 3000;
 
-    private record Write(String key, Site site, long number, long sentNanos, long acknowledgedNanos) {}
+    private record Write(String key, String number) {}
 
-    private final List<Write> acknowledged = new CopyOnWriteArrayList<>();
+    private final WriteHistory<Write> history = new WriteHistory<>();
     private final AtomicLong numbers = new AtomicLong();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean closed;
@@ -58,43 +59,49 @@ final class ListWriters implements AutoCloseable {
 
     /** Returns the error, or null. */
     private @Nullable String append(Connection connection, Site site, String key) {
-        long number = numbers.incrementAndGet();
+        Write write = new Write(key, Long.toString(numbers.incrementAndGet()));
         long sentNanos = Simulation.nowNanos();
-        Frame reply = connection.ask("RPUSH", key, Long.toString(number));
+        Frame reply;
+        try {
+            reply = connection.ask("RPUSH", key, write.number());
+        } catch (UncheckedIOException failure) {
+            history.uncertain(write);
+            throw failure;
+        }
         if (reply.isError()) {
+            history.uncertain(write);
             return reply.text();
         }
-        acknowledged.add(new Write(key, site, number, sentNanos, Simulation.nowNanos()));
+        history.acknowledge(write, site, sentNanos, Simulation.nowNanos());
         return null;
     }
 
     /** Waits until a site has acknowledged a further write to each list. */
     void awaitWritesAt(Site site) {
-        int known = acknowledged.size();
-        soon(() -> assertThat(acknowledged.stream().skip(known).filter(write -> write.site() == site).map(Write::key).distinct())
+        int known = history.count();
+        soon(() -> assertThat(history.acks().stream().skip(known).filter(ack -> site.equals(ack.server())).map(ack -> ack.write().key()))
                 .as("the lists to which %s accepts writes", site).hasSameElementsAs(KEYS));
     }
 
     /** The longest time in which no site has acknowledged a write to some list. */
     Duration longestPause() {
-        return Duration.ofNanos(KEYS.stream().map(this::writesTo).flatMapToLong(writes -> IntStream.range(1, writes.size())
-                .mapToLong(i -> writes.get(i).acknowledgedNanos() - writes.get(i - 1).acknowledgedNanos())).max().orElseThrow());
+        return Duration.ofNanos(KEYS.stream().map(key -> writesTo(key).acks()).flatMapToLong(writes -> IntStream.range(1, writes.size())
+                .mapToLong(i -> writes.get(i).nanos() - writes.get(i - 1).nanos())).max().orElseThrow());
     }
 
-    private List<Write> writesTo(String key) {
-        return acknowledged.stream().filter(write -> write.key().equals(key)).toList();
+    private WriteHistory<Write> writesTo(String key) {
+        return history.requiring(ack -> ack.write().key().equals(key));
     }
 
     /** Checks that a site has each acknowledged write once, and that the writes have gone from one site to the other so many times. */
     void verify(Site active, int switches) {
         for (String key : KEYS) {
-            List<Long> stored = active.reply(active.owner(Slot.of(key.getBytes(US_ASCII))).port(), "LRANGE", key, 0, -1).items().stream()
-                    .map(item -> Long.valueOf(item.text())).toList();
-            assertThat(stored).as("list %s", key).doesNotHaveDuplicates()
-                    .containsSubsequence(writesTo(key).stream().map(Write::number).toList());
+            List<Write> stored = active.reply(active.owner(Slot.of(key.getBytes(US_ASCII))).port(), "LRANGE", key, 0, -1).items().stream()
+                    .map(item -> new Write(key, item.text())).toList();
+            assertThat(writesTo(key).checkList(stored)).isEmpty();
         }
-        List<Write> inOrder = acknowledged.stream().sorted(Comparator.comparingLong(Write::sentNanos)).toList();
-        assertThat(IntStream.range(1, inOrder.size()).filter(i -> inOrder.get(i).site() != inOrder.get(i - 1).site()).count())
+        List<?> sites = history.acks().stream().sorted(Comparator.comparingLong(Ack::sentNanos)).map(Ack::server).toList();
+        assertThat(IntStream.range(1, sites.size()).filter(i -> !sites.get(i).equals(sites.get(i - 1))).count())
                 .as("how often the site that acknowledges writes has changed").isEqualTo(switches);
     }
 

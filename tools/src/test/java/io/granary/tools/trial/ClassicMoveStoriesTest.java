@@ -77,7 +77,7 @@ class ClassicMoveStoriesTest extends ThreeShards {
         int before = Integer.parseInt(from.ask("DBSIZE"));
         String[] command = {"reshard", from.address().toString(), "--classic", "--to", to.address().toString(), "--ranges",
             OUR_MOVED.toString(), "--yes"};
-        List<Address> nodes = cluster.nodes().stream().map(TrialNode::address).toList();
+        List<Address> nodes = cluster.addresses();
         try (CheckedLoad load = CheckedLoad.start(nodes, OUR_MOVED::contains, 2, 100, 1_000_000)) {
             assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > 100)).isTrue();
             Process cli = CliProcess.start(folder.resolve("reshard.log"), command);
@@ -141,8 +141,8 @@ class ClassicMoveStoriesTest extends ThreeShards {
         TrialNode to = cluster.ownerOf(taker);
         List<Integer> slots = lowestSlots(from);
         fill(from, slots);
-        try (Tally tally = Tally.start(cluster, slots, KEYS_EACH)) {
-            assertThat(Deadline.inSeconds(SECONDS).await(() -> tally.acknowledged() > 60)).isTrue();
+        try (CheckedLoad load = CheckedLoad.startCounters(cluster, slots, KEYS_EACH)) {
+            assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > 60)).isTrue();
             int before = Integer.parseInt(from.ask("DBSIZE"));
             Process cli = RedisTools.start(Files.createTempFile(folder, "reshard", ".out"), "--cluster", "reshard",
                     from.address().toString(), "--cluster-from", id(from), "--cluster-to", id(to), "--cluster-slots",
@@ -156,13 +156,13 @@ class ClassicMoveStoriesTest extends ThreeShards {
             cli.destroyForcibly().onExit().join();
             succeeded(victim == Victim.SOURCE ? from : victim == Victim.TARGET ? to : null);
             // fix assigns a slot to its new owner before that has all keys: an increment in between would start at zero
-            tally.pauseFor(this::fix);
-            int soFar = tally.acknowledged();
-            assertThat(Deadline.inSeconds(SECONDS).await(() -> tally.acknowledged() > soFar + 60)).isTrue();
-            tally.stop();
-            System.out.println(victim + " killed at " + moment + ": " + tally.acknowledged() + " increments, "
-                    + tally.asked() + " asked elsewhere");
-            assertThat(tally.faults(cluster, victim == Victim.CLI)).as("%s killed at %s", victim, moment).isEmpty();
+            load.pauseFor(this::fix);
+            long soFar = load.count();
+            assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > soFar + 60)).isTrue();
+            load.stop();
+            System.out.println(victim + " killed at " + moment + ": " + load.count() + " increments, "
+                    + load.asked() + " asked elsewhere");
+            assertThat(load.counterFaults(cluster, victim == Victim.CLI)).as("%s killed at %s", victim, moment).isEmpty();
         }
         for (int slot : slots) {
             isFull(slot);
@@ -242,7 +242,7 @@ class ClassicMoveStoriesTest extends ThreeShards {
     }
 
     private static String filling(int slot, int i) {
-        return Tally.tagOf(slot) + "filling" + i;
+        return TrialCluster.tagOf(slot) + "filling" + i;
     }
 
     private static void fill(TrialNode node, List<Integer> slots) throws IOException {

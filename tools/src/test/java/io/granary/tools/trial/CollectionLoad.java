@@ -1,12 +1,12 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.tier.Tier;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -18,13 +18,12 @@ import java.util.concurrent.locks.LockSupport;
  * Clients that change values of all types at random and go where the cluster sends them. Each of them repeats the same commands
  * for the same seed. They know nothing of what the values hold.
  */
-final class CollectionLoad implements AutoCloseable {
+final class CollectionLoad extends ClientThreads {
 
     private static final int REPLY_TIMEOUT_MS = 2000;
     private static final long RETRY_NANOS = 5_000_000;
     /** Clients without a pause take both cores from nodes that start, so only soak has them. */
     private static final long PACE_NANOS = Tier.size(10_000_000, 0);
-    private static final int JOIN_MS = 20_000;
 
     /** What a node may answer while a shard changes its primary or a slot its owner. */
     private static final Set<String> PASSING = Set.of(
@@ -36,10 +35,8 @@ final class CollectionLoad implements AutoCloseable {
      */
     private static final Set<String> DONE = Set.of("BUSYGROUP", "UNCONFIRMED");
 
-    private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> refusals = new ConcurrentLinkedQueue<>();
     private final LongAdder done = new LongAdder();
-    private volatile boolean ended;
 
     private CollectionLoad() {}
 
@@ -47,7 +44,7 @@ final class CollectionLoad implements AutoCloseable {
         CollectionLoad load = new CollectionLoad();
         for (int i = 0; i < clients; i++) {
             RandomChanges changes = new RandomChanges(seed + i);
-            load.threads.add(Thread.ofPlatform().daemon().name("collection load " + i).start(() -> load.change(nodes, changes)));
+            load.startThread("collection load " + i, () -> load.change(nodes, changes));
         }
         return load;
     }
@@ -62,23 +59,11 @@ final class CollectionLoad implements AutoCloseable {
         return refusals;
     }
 
-    @Override
-    public void close() {
-        ended = true;
-        try {
-            for (Thread thread : threads) {
-                thread.join(JOIN_MS);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     private void change(List<Address> nodes, RandomChanges changes) {
         try (ClusterConnection<Address> client = TrialCluster.client(nodes, Access.within(REPLY_TIMEOUT_MS))) {
-            while (!ended) {
+            while (!isStopped()) {
                 String[] request = changes.next();
-                while (!send(client, request) && !ended) {
+                while (!send(client, request) && !isStopped()) {
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
                 LockSupport.parkNanos(PACE_NANOS);

@@ -2,6 +2,7 @@ package io.granary.tools.trial;
 
 import static io.granary.tools.trial.TrialCluster.require;
 
+import io.granary.node.kit.WriteHistory;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,9 +29,9 @@ final class FrameworkQueue implements AutoCloseable {
     private final InputStream finishedFile;
     private final Process worker;
     private final Process producer;
-    /** The jobs that were accepted, and have not run. */
-    private final BitSet pending = new BitSet();
     private final BitSet finished = new BitSet();
+    /** The jobs since the last outcome. */
+    private WriteHistory<Integer> accepted = new WriteHistory<>();
     private int offered;
     private int repeated;
     /** The digits of an incomplete line of {@link #finishedFile}. */
@@ -54,14 +55,14 @@ final class FrameworkQueue implements AutoCloseable {
         int least = BACKLOG_PER_THREAD * framework.concurrency() / 2;
         require(Deadline.inSeconds(START_SECONDS).await(() -> {
             topUp();
-            return finished.length() > first && pending.cardinality() >= least;
+            return finished.length() > first && pending() >= least;
         }), this + " runs no jobs, or has no backlog");
     }
 
     /** Replaces the jobs that have run. */
     void topUp() throws IOException {
         readFinished();
-        int missing = BACKLOG_PER_THREAD * framework.concurrency() - pending.cardinality();
+        int missing = BACKLOG_PER_THREAD * framework.concurrency() - pending();
         if (missing >= BATCH_PER_THREAD * framework.concurrency()) {
             offer(missing);
         }
@@ -75,12 +76,17 @@ final class FrameworkQueue implements AutoCloseable {
                 this + " runs no more jobs");
         Deadline.inSeconds(REQUEUE_SECONDS).await(() -> {
             readFinished();
-            return pending.isEmpty();
+            return pending() == 0;
         }, 1, () -> offer(0));
-        Outcome outcome = new Outcome(pending.cardinality(), repeated);
-        pending.clear();
+        Outcome outcome = new Outcome(pending(), repeated);
+        accepted = new WriteHistory<>();
         repeated = 0;
         return outcome;
+    }
+
+    /** The number of accepted jobs that have not run. */
+    private int pending() {
+        return accepted.lost(finished::get).size();
     }
 
     private void offer(int jobs) throws IOException {
@@ -89,7 +95,7 @@ final class FrameworkQueue implements AutoCloseable {
         producer.outputWriter().append(line).flush();
         Deadline.inSeconds(START_SECONDS).await(() -> producer.inputReader().ready() || !producer.isAlive());
         require(producer.inputReader().ready(), "the producer of " + this + " does not answer");
-        new Scanner(producer.inputReader().readLine()).tokens().mapToInt(Integer::parseInt).forEach(pending::set);
+        new Scanner(producer.inputReader().readLine()).tokens().mapToInt(Integer::parseInt).forEach(accepted::acknowledge);
     }
 
     private BitSet readFinished() throws IOException {
@@ -98,7 +104,6 @@ final class FrameworkQueue implements AutoCloseable {
             if (digit == '\n') {
                 repeated += finished.get(number) ? 1 : 0;
                 finished.set(number);
-                pending.clear(number);
                 number = 0;
             } else {
                 number = 10 * number + (digit - '0');

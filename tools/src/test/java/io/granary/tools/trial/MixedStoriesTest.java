@@ -125,7 +125,7 @@ class MixedStoriesTest extends ClusterStories {
         assertThat(replica.program()).isEqualTo(RedisTools.server());
         int slot = TrialCluster.view(source).stream().filter(NodeEntry::myself).findFirst().orElseThrow()
                 .slots().getFirst().first();
-        String key = Tally.tagOf(slot);
+        String key = TrialCluster.tagOf(slot);
         source.ask("SET", key, "moved");
         long errors = Files.readString(replica.log()).lines().filter(line -> line.contains("sending an error")).count();
         source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.ask("CLUSTER", "MYID"));

@@ -1,11 +1,11 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -22,14 +22,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A job counts as added when a replica has it. A worker begins with a job when a replica knows that the worker has taken it. If
  * that is not certain, the worker asks again and gets the same job. Each script writes in any case, so that WAIT waits for it.
  */
-final class QueueWorkers implements AutoCloseable {
+final class QueueWorkers extends ClientThreads {
 
     private static final int QUEUES = 16;
     private static final int WORKERS = 4;
     private static final long PACE_NANOS = 500_000;
     private static final int REPLY_TIMEOUT_MS = 2000;
     private static final int WAIT_MS = 100;
-    private static final int JOIN_MS = 20_000;
 
     private static final String ADD = "return redis.call('LPUSH', KEYS[1], ARGV[1])";
     private static final String TAKE = """
@@ -45,12 +44,10 @@ final class QueueWorkers implements AutoCloseable {
             return redis.call('HDEL', KEYS[1], ARGV[1])""";
 
     private final List<Address> nodes;
-    private final List<Thread> threads = new ArrayList<>();
     private final Set<String> added = ConcurrentHashMap.newKeySet();
     private final Map<String, String> workerOfJob = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> repeated = new ConcurrentLinkedQueue<>();
     private volatile boolean adds = true;
-    private volatile boolean ended;
 
     private QueueWorkers(TrialCluster cluster) {
         nodes = cluster.nodes().stream().map(TrialNode::address).toList();
@@ -71,11 +68,11 @@ final class QueueWorkers implements AutoCloseable {
     }
 
     private void run(String name, Random random, Task task) {
-        threads.add(Thread.ofPlatform().daemon().name(name).start(() -> {
+        startThread(name, () -> {
             try (ClusterConnection<Address> client = TrialCluster.client(nodes, Access.within(REPLY_TIMEOUT_MS))) {
                 task.run(client, random);
             }
-        }));
+        });
     }
 
     /** The key of a queue, which lies in the same slot as its other keys. */
@@ -84,7 +81,7 @@ final class QueueWorkers implements AutoCloseable {
     }
 
     private void add(ClusterConnection<Address> client, Random random) {
-        for (int i = 0; adds && !ended; i++) {
+        for (int i = 0; adds && !isStopped(); i++) {
             String waiting = key(random.nextInt(QUEUES), "waiting");
             String job = "job" + i;
             if (write(client, waiting, "EVAL", ADD, "1", waiting, job) != null) {
@@ -96,7 +93,7 @@ final class QueueWorkers implements AutoCloseable {
 
     private void work(ClusterConnection<Address> client, Random random) {
         String name = Thread.currentThread().getName();
-        while (!ended) {
+        while (!isStopped()) {
             int queue = random.nextInt(QUEUES);
             String taken = key(queue, "taken");
             String tries = key(queue, "tries");
@@ -124,7 +121,7 @@ final class QueueWorkers implements AutoCloseable {
     /** Repeats a request until a replica has what it has written. */
     private Frame insist(ClusterConnection<Address> client, String key, String... request) {
         Frame reply = write(client, key, request);
-        while (reply == null && !ended) {
+        while (reply == null && !isStopped()) {
             LockSupport.parkNanos(PACE_NANOS);
             reply = write(client, key, request);
         }
@@ -148,18 +145,5 @@ final class QueueWorkers implements AutoCloseable {
     /** The jobs that were begun with twice, and by which workers. */
     List<String> repeated() {
         return List.copyOf(repeated);
-    }
-
-    @Override
-    public void close() {
-        ended = true;
-        for (Thread thread : threads) {
-            try {
-                thread.join(JOIN_MS);
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-                return;
-            }
-        }
     }
 }

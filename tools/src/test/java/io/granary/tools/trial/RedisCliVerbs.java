@@ -104,13 +104,13 @@ abstract class RedisCliVerbs extends ClusterStories {
 
     private void fill(TrialNode node, int slot) throws IOException {
         for (int i = 0; i < FILLING; i++) {
-            node.ask("SET", Tally.tagOf(slot) + "filling" + i, "value " + i);
+            node.ask("SET", TrialCluster.tagOf(slot) + "filling" + i, "value " + i);
         }
     }
 
     private void isFull(int slot) throws IOException {
         for (int i = 0; i < FILLING; i++) {
-            assertThat(RedisTools.get(cluster, Tally.tagOf(slot) + "filling" + i)).isEqualTo("value " + i);
+            assertThat(RedisTools.get(cluster, TrialCluster.tagOf(slot) + "filling" + i)).isEqualTo("value " + i);
         }
     }
 
@@ -127,16 +127,16 @@ abstract class RedisCliVerbs extends ClusterStories {
     @Order(2)
     void reshardMovesSlotsUnderWritersWithoutALoss() throws IOException {
         fill(one, 3);
-        try (Tally tally = Tally.start(cluster, first(MOVED), KEYS_EACH)) {
-            assertThat(Deadline.inSeconds(SECONDS).await(() -> tally.acknowledged() > 100)).isTrue();
+        try (CheckedLoad load = CheckedLoad.startCounters(cluster, first(MOVED), KEYS_EACH)) {
+            assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > 100)).isTrue();
             reshard(one, two, MOVED);
-            int soFar = tally.acknowledged();
-            assertThat(Deadline.inSeconds(SECONDS).await(() -> tally.acknowledged() > soFar + 50)).isTrue();
+            long soFar = load.count();
+            assertThat(Deadline.inSeconds(SECONDS).await(() -> load.count() > soFar + 50)).isTrue();
             reshard(two, one, MOVED);
-            tally.stop();
-            assertThat(tally.faults(cluster, true)).isEmpty();
-            System.out.println(two.program().name() + ": " + tally.acknowledged() + " increments, "
-                    + tally.asked() + " asked elsewhere");
+            load.stop();
+            assertThat(load.counterFaults(cluster, true)).isEmpty();
+            System.out.println(two.program().name() + ": " + load.count() + " increments, "
+                    + load.asked() + " asked elsewhere");
         }
         isFull(3);
         isHealthy();
@@ -185,7 +185,7 @@ abstract class RedisCliVerbs extends ClusterStories {
         one.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", id(two));
         two.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", id(one));
         two.ask("MIGRATE", one.address().host(), one.address().port(), "", 0, 10_000, "KEYS",
-                Tally.tagOf(slot) + "filling1", Tally.tagOf(slot) + "filling2");
+                TrialCluster.tagOf(slot) + "filling1", TrialCluster.tagOf(slot) + "filling2");
         assertThat(RedisTools.printed(folder, "--cluster", "check", one.address().toString()))
                 .contains("in migrating state", "in importing state");
         redisCli("fix", one.address());

@@ -12,11 +12,11 @@ import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,6 +151,10 @@ public final class TrialCluster implements AutoCloseable {
 
     public List<TrialNode> nodes() {
         return nodes;
+    }
+
+    public List<Address> addresses() {
+        return nodes.stream().map(TrialNode::address).toList();
     }
 
     /** A client of the cluster that has these nodes. It logs in as the default user. */
@@ -300,15 +304,17 @@ public final class TrialCluster implements AutoCloseable {
     /** A hash tag, with its braces, whose slot the primary owns. */
     public static String tagOf(TrialNode primary) throws IOException {
         List<SlotRange> slots = self(primary).slots();
-        for (int i = 0; i < Slot.COUNT * 20; i++) {
-            int slot = Slot.of(Integer.toString(i).getBytes(StandardCharsets.US_ASCII));
-            Optional<SlotRange> owned =
-                    slots.stream().filter(range -> slot >= range.first() && slot <= range.last()).findAny();
-            if (owned.isPresent()) {
-                return "{" + i + "}";
-            }
-        }
-        throw new IOException(primary + " owns no slot");
+        require(!slots.isEmpty(), primary + " owns no slot");
+        return firstTag(slot -> slots.stream().anyMatch(range -> slot >= range.first() && slot <= range.last()));
+    }
+
+    static String tagOf(int slot) {
+        return firstTag(each -> each == slot);
+    }
+
+    private static String firstTag(IntPredicate slots) {
+        return IntStream.range(0, Slot.COUNT * 20).mapToObj(i -> "{" + i + "}").filter(tag -> slots.test(ClusterConnection.slotOf(tag)))
+                .findFirst().orElseThrow();
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.SlotMoves;
+import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -37,36 +38,24 @@ class FollowThroughFailuresTest {
     private String link = "";
 
     /** Appends numbers to lists, so that a missing, repeated or swapped change shows, until it is closed. */
-    private static final class Writer implements AutoCloseable {
-
-        private final Connection source;
-        private final Thread thread = Thread.ofPlatform().daemon().name("writer").unstarted(this::run);
-        private volatile boolean closed;
-
+    private static final class Writer extends ClientThreads {
         Writer(int port) throws IOException {
-            source = Connection.to(port);
-            thread.start();
+            Connection source = Connection.to(port);
+            startThread("writer", () -> {
+                try (source) {
+                    write(source);
+                }
+            });
         }
 
-        private void run() {
-            for (int i = 0; !closed; i++) {
+        private void write(Connection source) {
+            for (int i = 0; !isStopped(); i++) {
                 source.ask("RPUSH", "list:" + i % KEYS, Integer.toString(i));
                 source.ask("INCR", "counter:" + i % KEYS);
                 if (i % 50 == 0) {
                     source.ask("RENAME", "counter:" + i % KEYS, "renamed:" + i % KEYS);
                 }
             }
-        }
-
-        @Override
-        public void close() throws IOException {
-            closed = true;
-            try {
-                thread.join();
-            } catch (InterruptedException interrupted) {
-                throw new IOException(interrupted);
-            }
-            source.close();
         }
     }
 
