@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Cuts;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;

@@ -6,12 +6,12 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -227,19 +227,13 @@ final class DurableCluster implements AutoCloseable {
     void cutOffMachine(DurableNode... machine) {
         List<DurableNode> inside = List.of(machine);
         for (DurableNode node : inside) {
-            all.stream().filter(other -> !inside.contains(other)).forEach(other -> {
-                node.host().cutTowards(other.host());
-                other.host().cutTowards(node.host());
-            });
+            node.host().bothWays(Host::cutTowards, all.stream().filter(other -> !inside.contains(other)).map(DurableNode::host));
         }
     }
 
     /** A firewall rejects the connections between a node and some others. */
     static void reject(DurableNode node, List<DurableNode> others) {
-        others.stream().filter(other -> other != node).forEach(other -> {
-            node.host().rejectTowards(other.host());
-            other.host().rejectTowards(node.host());
-        });
+        node.host().bothWays(Host::rejectTowards, others.stream().map(DurableNode::host));
     }
 
     /** Repairs the links between some nodes. */
@@ -249,15 +243,7 @@ final class DurableCluster implements AutoCloseable {
 
     /** Cuts or repairs all links of a node to other nodes. */
     void cutOff(DurableNode node, boolean cut) {
-        for (DurableNode other : all) {
-            if (cut && other != node) {
-                node.host().cutTowards(other.host());
-                other.host().cutTowards(node.host());
-            } else {
-                node.host().healTowards(other.host());
-                other.host().healTowards(node.host());
-            }
-        }
+        node.host().bothWays(cut ? Host::cutTowards : Host::healTowards, all.stream().map(DurableNode::host));
     }
 
     /**
@@ -272,14 +258,10 @@ final class DurableCluster implements AutoCloseable {
 
     /** Polls until a condition holds. */
     void await(String what, BooleanSupplier condition) {
-        long begunNanos = System.nanoTime();
-        for (int pollMs = 1; !condition.getAsBoolean(); pollMs = Math.min(pollMs + 1, POLL_MS_MAX)) {
-            if (System.nanoTime() - begunNanos > TimeUnit.MILLISECONDS.toNanos(WAIT_MS)) {
-                throw new AssertionError("Not true after " + WAIT_MS + " ms: " + what + running().stream()
-                        .map(node -> "\n" + node + ": " + node.view().handOvers() + "\n" + node.ask("CLUSTER", "NODES"))
-                        .collect(Collectors.joining()));
-            }
-            Pause.ms(pollMs);
+        if (!Pause.until(condition, WAIT_MS, attempt -> Pause.ms(Math.min(attempt + 1, POLL_MS_MAX)))) {
+            throw new AssertionError("Not true after " + WAIT_MS + " ms: " + what + running().stream()
+                    .map(node -> "\n" + node + ": " + node.view().handOvers() + "\n" + node.ask("CLUSTER", "NODES"))
+                    .collect(Collectors.joining()));
         }
     }
 

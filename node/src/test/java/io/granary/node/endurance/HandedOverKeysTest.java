@@ -11,6 +11,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.Machines;
+import io.granary.node.trial.Shards;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

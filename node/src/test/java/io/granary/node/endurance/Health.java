@@ -67,14 +67,8 @@ record Health(List<Integer> ports) {
     }
 
     private boolean replicasReach(int port, long offset) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PlayCluster.WAIT_SECONDS);
-        for (int attempt = 0; offsetsOfReplicas(ask(port, "INFO", "replication")).anyMatch(reached -> reached < offset); attempt++) {
-            if (System.nanoTime() - end > 0) {
-                return false;
-            }
-            Pause.afterAttempt(attempt);
-        }
-        return true;
+        return Pause.until(() -> offsetsOfReplicas(ask(port, "INFO", "replication")).allMatch(reached -> reached >= offset),
+                TimeUnit.SECONDS.toMillis(PlayCluster.WAIT_SECONDS), Pause::afterAttempt);
     }
 
     /** Leaves out a node that is no member any more. If it has lost its power, its link stays for {@code repl-timeout}. */

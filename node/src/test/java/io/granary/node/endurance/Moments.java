@@ -4,6 +4,7 @@ import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
+import io.granary.node.trial.Shards;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

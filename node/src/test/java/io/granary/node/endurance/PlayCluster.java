@@ -15,6 +15,7 @@ import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.Machines;
 import io.granary.node.trial.ProcessMachine;
+import io.granary.node.trial.Shards;
 import io.granary.node.trial.TrialDisk;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
@@ -288,14 +289,8 @@ final class PlayCluster implements AutoCloseable {
                 disk(node.port()).syncMs(0);
             }
         }
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WHOLE_SECONDS);
-        while (!isWhole()) {
-            if (System.nanoTime() - deadline > 0) {
-                return "not all nodes serve" + health().views();
-            }
-            Pause.ms(WHOLE_POLL_MS);
-        }
-        return null;
+        boolean whole = Pause.until(this::isWhole, TimeUnit.SECONDS.toMillis(WHOLE_SECONDS), _ -> Pause.ms(WHOLE_POLL_MS));
+        return whole ? null : "not all nodes serve" + health().views();
     }
 
     /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */

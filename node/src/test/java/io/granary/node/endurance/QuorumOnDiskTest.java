@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.Machines;
+import io.granary.node.trial.Shards;
 import io.granary.node.trial.TrialDisk;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.kit.Connection;

@@ -9,6 +9,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -119,10 +120,7 @@ final class ShardOfThree implements AutoCloseable {
 
     void cutOff(SimulatedServer node) {
         Simulation.note(node.port() + " is cut off");
-        cluster().stream().filter(other -> other != node).forEach(other -> {
-            node.host().cutTowards(other.host());
-            other.host().cutTowards(node.host());
-        });
+        node.host().bothWays(Host::cutTowards, cluster().stream().map(SimulatedServer::host));
     }
 
     void heal() {

@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.Machines;
+import io.granary.node.trial.Shards;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;

@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** A machine with at most one process: its clocks, its threads, its sockets, and its place in the network. */
 public final class Host {
@@ -177,6 +179,14 @@ public final class Host {
     }
 
     // ---- the network ----
+
+    /** Applies a fault or its repair, such as {@link #cutTowards}, to both directions between this host and each other one. */
+    public void bothWays(BiConsumer<Host, Host> change, Stream<Host> others) {
+        others.filter(other -> other != this).forEach(other -> {
+            change.accept(this, other);
+            change.accept(other, this);
+        });
+    }
 
     /** Holds back the packets to another host. */
     public void cutTowards(Host other) {

@@ -3,19 +3,14 @@ package io.granary.node.trial;
 import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
-import io.granary.node.network.PeerProtection;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
-import io.granary.node.system.Clock;
 import io.granary.persistence.disk.Disk;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
 
@@ -28,8 +23,7 @@ public final class Machines {
     private final Map<Integer, Machine> machines = new TreeMap<>();
     /** Empty in real time. */
     private final Map<Integer, Host> hosts = new TreeMap<>();
-    private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
-    private final EmbeddedNetwork network = new EmbeddedNetwork(ports);
+    private final Cuts cuts = new Cuts();
 
     /** Starts and forms a cluster in this JVM. Each node gets a machine. */
     public EmbeddedCluster start(ClusterPlan plan) {
@@ -57,8 +51,7 @@ public final class Machines {
             hosts.computeIfAbsent(port, _ -> Simulation.newHost(Integer.toString(port))).enter();
             return Surroundings.MACHINE.with(disk);
         }
-        ports.add(port);
-        return new Surroundings(Clock.SYSTEM, disk, network.of(port), PeerProtection::isPublic, null);
+        return cuts.surroundings(port, disk);
     }
 
     /** Adds a machine before any other thread uses the cluster. */
@@ -78,7 +71,7 @@ public final class Machines {
     /** Holds back the bytes that one node sends to another. */
     public void cutOneWay(int from, int to) {
         if (hosts.isEmpty()) {
-            network.cutOneWay(from, to);
+            cuts.network().cutOneWay(from, to);
         } else {
             hosts.get(from).cutTowards(hosts.get(to));
         }
@@ -87,7 +80,7 @@ public final class Machines {
     /** Repairs both directions. */
     public void heal(int one, int other) {
         if (hosts.isEmpty()) {
-            network.heal(one, other);
+            cuts.network().heal(one, other);
         } else {
             hosts.get(one).healTowards(hosts.get(other));
             hosts.get(other).healTowards(hosts.get(one));
@@ -105,15 +98,9 @@ public final class Machines {
         boolean all = ThreadLocalRandom.current().nextBoolean();
         List<Host> others = hosts.values().stream()
                 .filter(other -> other != host && (all || ThreadLocalRandom.current().nextBoolean())).toList();
-        others.forEach(other -> {
-            host.rejectTowards(other);
-            other.rejectTowards(host);
-        });
+        host.bothWays(Host::rejectTowards, others.stream());
         Pause.ms(ms);
-        others.forEach(other -> {
-            host.admitTowards(other);
-            other.admitTowards(host);
-        });
+        host.bothWays(Host::admitTowards, others.stream());
     }
 
     /** Delays each packet from or to a simulated node, for a while. */

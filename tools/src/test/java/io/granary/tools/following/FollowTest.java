@@ -111,7 +111,7 @@ class FollowTest {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(300));
-            move.cluster().failOver(HOME_OF_LINK);
+            move.cluster().shards().failOver(HOME_OF_LINK);
             if (!move.awaitOneSide()) {
                 move.awaitChanges();
                 move.takeOver(Double.MAX_VALUE);
@@ -126,8 +126,8 @@ class FollowTest {
     void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
         try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS)) {
             NewCluster cluster = move.cluster();
-            EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
-            EmbeddedNode replica = cluster.replicaOf(leader);
+            EmbeddedNode leader = cluster.shards().owner(HOME_OF_LINK);
+            EmbeddedNode replica = cluster.shards().replicaOf(leader);
             move.follow();
             cluster.network().cut(leader.port(), replica.port());
             move.applications().awaitWrites(20);
@@ -170,8 +170,8 @@ class FollowTest {
     void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
         try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
             NewCluster cluster = move.cluster();
-            EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
-            EmbeddedNode replica = cluster.replicaOf(leader);
+            EmbeddedNode leader = cluster.shards().owner(HOME_OF_LINK);
+            EmbeddedNode replica = cluster.shards().replicaOf(leader);
             move.follow();
             move.applications().hold();
             move.stopExpiry();
@@ -221,7 +221,7 @@ class FollowTest {
         move.applications().awaitWrites(10);
         move.cluster().moveSlots(1000);
         move.awaitChanges();
-        move.cluster().failOver(HOME_OF_LINK);
+        move.cluster().shards().failOver(HOME_OF_LINK);
         move.awaitChanges();
     }
 }

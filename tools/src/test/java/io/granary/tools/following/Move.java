@@ -150,7 +150,7 @@ final class Move implements AutoCloseable {
         await().atMost(PATIENCE).until(() -> Run.of("following", cluster.any(), "--copy-again", "--yes").code() == 0 || copies() > 0);
         // Until the new copy begins, the cluster reports its offset in the former history. Redis 6 counts from 0 again.
         server.ask("SET", "{b}restarted", "yes");
-        await().atMost(PATIENCE).until(() -> "1".equals(NewCluster.ask(cluster.owner(SLOT_OF_B), "EXISTS", "{b}restarted")));
+        await().atMost(PATIENCE).until(() -> "1".equals(NewCluster.ask(cluster.shards().owner(SLOT_OF_B), "EXISTS", "{b}restarted")));
     }
 
     /** From now on, the server deletes an expired key only when a client asks for it. */

@@ -75,7 +75,7 @@ class MoveFromClusterTest {
             move.target().moveSlots(1000);
             move.moveSlotsOfSource(SLOTS);
             move.awaitChanges();
-            move.target().failOver(HOME_OF_LINKS);
+            move.target().shards().failOver(HOME_OF_LINKS);
             TrialNode failed = move.failOverSource();
             move.applications().awaitWrites(20);
             move.awaitChanges();

@@ -3,14 +3,12 @@ package io.granary.tools.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.network.PeerProtection;
-import io.granary.node.system.Clock;
-import io.granary.persistence.disk.FileDisk;
+import io.granary.node.trial.Cuts;
+import io.granary.node.trial.Shards;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -22,8 +20,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /** The cluster to which applications move. Its nodes fail, its slots move, and its network can be cut. */
 record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements AutoCloseable {
@@ -41,30 +37,21 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
 
     /** @param sources servers from which a test can cut the nodes off */
     static NewCluster start(ClusterPlan plan, List<Address> sources) {
-        Set<Integer> ports = ConcurrentHashMap.newKeySet();
-        sources.forEach(source -> ports.add(source.port()));
-        EmbeddedNetwork network = new EmbeddedNetwork(ports);
-        return new NewCluster(EmbeddedCluster.start(plan.in(port -> {
-            ports.add(port);
-            return new Surroundings(Clock.SYSTEM, new FileDisk(), network.of(port), PeerProtection::isPublic, null);
-        })), network);
+        Cuts cuts = new Cuts();
+        return new NewCluster(cuts.start(plan, sources.stream().map(Address::port).toList()), cuts.network());
     }
 
     /** The address of a node that runs. */
     String any() {
-        return nodes.nodes().stream().filter(EmbeddedNode::isRunning).findFirst().orElseThrow().address();
+        return shards().running().findFirst().orElseThrow().address();
     }
 
     List<Address> addresses() {
         return nodes.nodes().stream().map(node -> Address.parse(node.address())).toList();
     }
 
-    EmbeddedNode owner(int slot) {
-        return nodes.nodes().stream().filter(node -> node.view().isMine(slot)).findFirst().orElseThrow();
-    }
-
-    EmbeddedNode replicaOf(EmbeddedNode primary) {
-        return nodes.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+    Shards shards() {
+        return new Shards(nodes);
     }
 
     static String ask(EmbeddedNode node, Object... request) throws IOException {
@@ -82,16 +69,6 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
     /** Waits until the replica is a primary, and its former primary knows that. */
     void awaitPromotion(EmbeddedNode replica, EmbeddedNode primary) {
         await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
-    }
-
-    /** Stops a primary without notice, waits until its replica has taken over, and starts it again. */
-    void failOver(int slot) {
-        EmbeddedNode owner = owner(slot);
-        owner.stop();
-        await().atMost(PATIENCE).until(() ->
-                nodes.nodes().stream().filter(EmbeddedNode::isRunning).anyMatch(node -> node.view().isMine(slot)));
-        owner.start();
-        nodes.awaitOk();
     }
 
     /** Moves slots from the first primary to the second one. */

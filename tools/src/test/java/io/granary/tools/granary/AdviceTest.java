@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.tls.TestCertificates;
+import io.granary.node.trial.Shards;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,8 +95,7 @@ class AdviceTest extends EmbeddedStories {
     void aLostShardIsServedAgainByBothNodesOrByItsReplica() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-replica-no-failover", "yes");
         EmbeddedNode primary = cluster.node(2);
-        EmbeddedNode replica = cluster.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary()))
-                .findFirst().orElseThrow();
+        EmbeddedNode replica = new Shards(cluster).replicaOf(primary);
         int second = cluster.nodes().indexOf(replica);
         tell(2, "SET", KEY_OF_LAST_PRIMARY, "value");
         await().atMost(TIMEOUT).until(() -> tell(second, "DBSIZE").equals("1"));

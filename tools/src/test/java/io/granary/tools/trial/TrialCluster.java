@@ -50,51 +50,36 @@ public final class TrialCluster implements AutoCloseable {
      * @param firstPort of the first node; the others follow
      * @param folder for the nodes' files
      */
-    public static TrialCluster start(
-            List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
+    public static TrialCluster start(List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
             throws IOException {
-        TrialCluster cluster = new TrialCluster(null);
-        return cluster.closedOnFailure(() -> {
-            cluster.launch(programs, firstPort, folder, directives(nodeTimeoutMs, directives));
-            cluster.form();
-        });
+        return new TrialCluster(null).start(programs, firstPort, folder, directives(nodeTimeoutMs, directives), true);
     }
 
     /** As {@link #start}, with a {@link #network} between the nodes that can be cut. */
-    public static TrialCluster startApart(
-            List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
+    public static TrialCluster startApart(List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
             throws IOException {
-        TrialCluster cluster = new TrialCluster(new Network());
-        return cluster.closedOnFailure(() -> {
-            cluster.launch(programs, firstPort, folder, directives(nodeTimeoutMs, directives));
-            cluster.form();
-        });
+        return new TrialCluster(new Network()).start(programs, firstPort, folder, directives(nodeTimeoutMs, directives), true);
     }
 
     /** Starts nodes that do not know each other. */
-    public static TrialCluster startUnformed(
-            List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
+    public static TrialCluster startUnformed(List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
             throws IOException {
-        TrialCluster cluster = new TrialCluster(null);
-        return cluster.closedOnFailure(() ->
-                cluster.launch(programs, firstPort, folder, directives(nodeTimeoutMs, directives)));
+        return new TrialCluster(null).start(programs, firstPort, folder, directives(nodeTimeoutMs, directives), false);
     }
 
     /** As {@link #startUnformed}, with a {@link #network} between the nodes that can be cut. */
     static TrialCluster startUnformedApart(List<Program> programs, int firstPort, Path folder, long nodeTimeoutMs, String... directives)
             throws IOException {
-        TrialCluster cluster = new TrialCluster(new Network());
-        return cluster.closedOnFailure(() ->
-                cluster.launch(programs, firstPort, folder, directives(nodeTimeoutMs, directives)));
+        return new TrialCluster(new Network()).start(programs, firstPort, folder, directives(nodeTimeoutMs, directives), false);
     }
 
-    private interface Step {
-        void run() throws IOException;
-    }
-
-    private TrialCluster closedOnFailure(Step step) throws IOException {
+    private TrialCluster start(List<Program> programs, int firstPort, Path folder, List<String> directives, boolean formed)
+            throws IOException {
         try {
-            step.run();
+            launch(programs, firstPort, folder, directives);
+            if (formed) {
+                form();
+            }
             return this;
         } catch (IOException | RuntimeException failure) {
             close();

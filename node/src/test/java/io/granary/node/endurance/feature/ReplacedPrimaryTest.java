@@ -5,24 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.history.Anomaly;
 import io.granary.node.endurance.history.Linearizability;
 import io.granary.node.endurance.history.Operation;
-import io.granary.node.network.PeerProtection;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.system.Clock;
-import io.granary.persistence.disk.FileDisk;
+import io.granary.node.trial.Cuts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The checker of histories at real nodes. Clients read at a primary that has lost its replica, and again after the replica has replaced
@@ -37,8 +31,7 @@ class ReplacedPrimaryTest {
     /** For requests that get no reply. */
     private static final Duration BRIEF = Duration.ofMillis(500);
 
-    private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
-    private final EmbeddedNetwork network = new EmbeddedNetwork(ports);
+    private final Cuts cuts = new Cuts();
     private final List<Operation> history = new ArrayList<>();
 
     @Simulated
@@ -54,23 +47,23 @@ class ReplacedPrimaryTest {
 
     private List<Anomaly> anomalies(String linearizable, Duration readTimeout) throws IOException {
         ClusterPlan plan = ClusterPlan.of(3, 1, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", linearizable,
-                "--cluster-node-timeout", "600000").in(this::surroundings);
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(plan); Witness client = new Witness("client", SURE);
+                "--cluster-node-timeout", "600000");
+        try (EmbeddedCluster cluster = cuts.start(plan, List.of()); Witness client = new Witness("client", SURE);
                 Witness writer = new Witness("writer", BRIEF); Witness reader = new Witness("reader", readTimeout)) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
             await().until(() -> ask(primary, "INFO", "replication").contains("write_quorum_replicas:1"));
             assertThat(send(client, primary, CheckedRequest.set(STALE, "old"))).isTrue();
 
-            network.cut(primary.port(), replica.port());
+            cuts.cut(primary, replica);
             // the event loop of the replica has applied the cut when it answers
             ask(replica, "PING");
             assertThat(send(writer, primary, CheckedRequest.set(VANISHING, "unconfirmed"))).isFalse();
             await().until(() -> ask(primary, "INFO", "keyspace").contains("keys=2,"));
             send(reader, primary, CheckedRequest.get(VANISHING));
 
-            for (EmbeddedNode other : cluster.nodes().subList(1, ports.size())) {
-                network.cut(primary.port(), other.port());
+            for (EmbeddedNode other : cluster.nodes().subList(1, cluster.nodes().size())) {
+                cuts.cut(primary, other);
                 assertThat(ask(other, "CONFIG", "SET", "cluster-node-timeout", "2000")).isEqualTo("OK");
             }
             await().until(() -> replica.view().myself().isPrimary());
@@ -79,11 +72,6 @@ class ReplacedPrimaryTest {
             send(reader, primary, CheckedRequest.get(STALE));
         }
         return Linearizability.anomalies(history);
-    }
-
-    private Surroundings surroundings(int port) {
-        ports.add(port);
-        return new Surroundings(Clock.SYSTEM, new FileDisk(), network.of(port), PeerProtection::isPublic, null);
     }
 
     /** Returns whether the request is done. */

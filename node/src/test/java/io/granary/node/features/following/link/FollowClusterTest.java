@@ -11,6 +11,7 @@ import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.ProcessMachine;
+import io.granary.node.trial.Shards;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
@@ -75,8 +76,7 @@ class FollowClusterTest {
             assertThat(links(target)).as("neither link has begun a new copy").isEqualTo(links);
 
             EmbeddedNode failed = source.node(1);
-            EmbeddedNode replica = source.nodes().stream().filter(node -> failed.id().equals(node.view().myself().primary())).findFirst()
-                    .orElseThrow();
+            EmbeddedNode replica = new Shards(source).replicaOf(failed);
             try (Writers _ = new Writers(source)) {
                 failed.stop();
                 // two primaries cannot elect another one
@@ -103,14 +103,8 @@ class FollowClusterTest {
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
                 for (int round = 0; round < ROUNDS; round++) {
-                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)).findFirst()
-                            .orElseThrow();
-                    move(source, round % 2, 1 - round % 2);
-                    runner.stop();
-                    await().atMost(LONG).until(() -> target.nodes().stream().filter(EmbeddedNode::isRunning)
-                            .anyMatch(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)));
-                    runner.start();
-                    target.awaitOk();
+                    move(source, round % 2, 1 - (round % 2));
+                    new Shards(target).failOver(FollowPlan.CLUSTER_HOME);
                 }
             }
             awaitEqual(source, target);

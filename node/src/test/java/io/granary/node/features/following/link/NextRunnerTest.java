@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Shards;
 import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -63,14 +64,13 @@ class NextRunnerTest {
     }
 
     private static EmbeddedNode runner(EmbeddedCluster cluster) {
-        return cluster.nodes().stream().filter(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)).findFirst().orElseThrow();
+        return new Shards(cluster).owner(FollowPlan.CLUSTER_HOME);
     }
 
     /** The replica of the runner takes its place. */
     private static void handOver(EmbeddedCluster cluster) {
         EmbeddedNode before = runner(cluster);
-        EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst()
-                .orElseThrow();
+        EmbeddedNode replica = new Shards(cluster).replicaOf(before);
         ask(replica, "CLUSTER", "FAILOVER");
         await().atMost(LONG).until(() -> replica.view().isMine(FollowPlan.CLUSTER_HOME) && !before.view().isMine(FollowPlan.CLUSTER_HOME));
         cluster.awaitOk();

@@ -1,9 +1,15 @@
-package io.granary.node.embedded;
+package io.granary.node.trial;
 
 import io.granary.node.Surroundings;
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNetwork;
+import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.network.PeerProtection;
 import io.granary.node.system.Clock;
+import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -15,10 +21,22 @@ public final class Cuts {
 
     /** Starts three primaries with a replica each. */
     public EmbeddedCluster start(String... directives) {
-        return EmbeddedCluster.start(ClusterPlan.of(3, 1, directives).in(port -> {
-            ports.add(port);
-            return new Surroundings(Clock.SYSTEM, new FileDisk(), network.of(port), PeerProtection::isPublic, null);
-        }));
+        return start(ClusterPlan.of(3, 1, directives), List.of());
+    }
+
+    /** @param others the ports of other servers, from which the test can also cut the nodes off */
+    public EmbeddedCluster start(ClusterPlan plan, List<Integer> others) {
+        ports.addAll(others);
+        return EmbeddedCluster.start(plan.in(port -> surroundings(port, new FileDisk())));
+    }
+
+    Surroundings surroundings(int port, Disk disk) {
+        ports.add(port);
+        return new Surroundings(Clock.SYSTEM, disk, network.of(port), PeerProtection::isPublic, null);
+    }
+
+    public EmbeddedNetwork network() {
+        return network;
     }
 
     public void cut(EmbeddedNode one, EmbeddedNode other) {
