@@ -64,6 +64,13 @@ final class DurableNode extends EmbeddedMachine {
         return ask(words).equals("OK");
     }
 
+    /** Whether this primary has excluded all replicas. INFO also shows a proposed set, so only a write proves that it is in force. */
+    boolean writesAlone() {
+        String info = ask("INFO", "replication");
+        return info.contains("in_sync_set:" + id.hex() + "\r\n") && info.contains("write_quorum_replicas:0")
+                && accepts("SET", "{b}alone", "yes");
+    }
+
     /** Asks this node for these voters, or for the owners of slots if there are none. Returns whether they vote now. */
     boolean setsVoters(List<DurableNode> voters) {
         return accepts(VoterChanges.command(voters.stream().map(DurableNode::id).toList()));

@@ -91,7 +91,7 @@ class ProtocolSweepTest {
         start("--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
         sweep(p1, r1, cluster.p2)
                 .after(() -> cluster.cutOffMachine(r1, cluster.p3))
-                .step("P1 goes on alone", this::p1IsAlone)
+                .step("P1 goes on alone", p1::writesAlone)
                 .step("P1 has acknowledged writes", () -> {
                     writers.burst(2);
                     return true;
@@ -113,7 +113,7 @@ class ProtocolSweepTest {
                     cluster.cutOff(cluster.p3, false);
                     return true;
                 })
-                .step("one side has won", () -> r1.view().isMine(DurableCluster.SLOT) || p1IsAlone())
+                .step("one side has won", () -> r1.view().isMine(DurableCluster.SLOT) || p1.writesAlone())
                 .step("all are reachable", this::heals)
                 .play();
     }
@@ -243,10 +243,6 @@ class ProtocolSweepTest {
         cluster.await("R1 has its files", () -> hasRewritten(r1));
         writers = new KeyWriters(cluster);
         return new Sweep(cluster, writers, parties);
-    }
-
-    private boolean p1IsAlone() {
-        return p1.view().isMine(DurableCluster.SLOT) && p1.ask("INFO", "replication").contains("write_quorum_replicas:0");
     }
 
     private boolean heals() {

@@ -49,7 +49,7 @@ class VoterSweepTest {
         start(Shape.WITNESS);
         sweep(p1, r1, node("W"))
                 .after(() -> cluster.cutOff(r1, true))
-                .step("P1 goes on alone", () -> p1.ask("INFO", "replication").contains("write_quorum_replicas:0"))
+                .step("P1 goes on alone", p1::writesAlone)
                 .step("P1 has acknowledged writes", () -> {
                     writers.burst(2);
                     return true;
