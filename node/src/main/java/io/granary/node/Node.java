@@ -290,6 +290,11 @@ public final class Node implements Server {
         return peers.agreement().hasArrived();
     }
 
+    /** Whether writes are refused, or would not be confirmed, because too few replicas acknowledge them. */
+    public boolean lacksReplicas() {
+        return condition.lacksReplicas() || copies.replicas().quorum().shortfall() != null;
+    }
+
     public Configuration configuration() {
         return base.configuration();
     }

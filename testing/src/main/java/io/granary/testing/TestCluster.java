@@ -375,7 +375,8 @@ public final class TestCluster implements AutoCloseable {
         List.copyOf(paused).forEach(this::resume);
         nodes().stream().filter(node -> !node.isRunning()).forEach(this::restart);
         cluster.awaitOk();
-        awaitOk();
+        // a replication link can survive a cut, so the replicas may look healthy before they have acknowledged anything
+        await(() -> isOk() && nodes().stream().noneMatch(EmbeddedNode::awaitsReplicas), "not all slots are served");
     }
 
     /** Waits for a condition. */

@@ -1,12 +1,15 @@
 package io.granary.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +44,37 @@ class SilentNodesTest {
             cluster.kill(successor);
             cluster.awaitOk();
             assertThat(cluster.primaryOf("job")).isNotSameAs(successor);
+        }
+    }
+
+    @Simulated(seeds = 2)
+    void repairWaitsUntilTheWriteQuorumIsRestored() {
+        writesAfterRepair("--cluster-write-quorum", "majority", "--cluster-replica-exclusion", "no");
+    }
+
+    @Simulated
+    void repairWaitsForMinReplicasToWrite() {
+        writesAfterRepair("--min-replicas-to-write", "1", "--min-replicas-max-lag", "2");
+    }
+
+    private static void writesAfterRepair(String... directives) {
+        try (TestCluster cluster = TestCluster.start(3, 1, directives); Connection held = Connection.raw(cluster.primaryOf("job").port())) {
+            cluster.awaitOk();
+            EmbeddedNode primary = cluster.primaryOf("job");
+            cluster.cut(primary, cluster.replicasOf(primary).getFirst());
+            held.request("SET", "job", "unconfirmed");
+            await().pollDelay(Duration.ofSeconds(5)).until(() -> OneRequest.ask(primary, "SET", "job", "refused").startsWith("NOREPLICAS"));
+            cluster.repair();
+            assertThat(OneRequest.ask(primary, "SET", "job", "accepted")).isEqualTo("OK");
+        }
+    }
+
+    @Simulated
+    void repairDoesNotWaitForReplicasThatTheClusterLacks() {
+        for (String directive : List.of("--min-replicas-to-write 2", "--cluster-write-quorum zones")) {
+            try (TestCluster cluster = TestCluster.start(1, 1, directive.split(" "))) {
+                assertThatCode(cluster::repair).as(directive).doesNotThrowAnyException();
+            }
         }
     }
 

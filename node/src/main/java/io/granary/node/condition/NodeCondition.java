@@ -390,7 +390,7 @@ public final class NodeCondition {
     }
 
     /** Whether clients may not write because too few replicas are in sync: {@code min-replicas-to-write}. */
-    private boolean lacksReplicas() {
+    public boolean lacksReplicas() {
         // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
         return lacksReplicas && !delays.paused(ClientDelays.PausePurpose.FAILOVER) && !replica;
     }

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.Node;
@@ -104,6 +105,16 @@ public final class EmbeddedNode {
         InSyncState ofPrimary = primary.running().replication().inSync();
         boolean stored = Objects.equals(ofPrimary.mandate().stored(), running().replication().inSync().latest());
         return eligible && !(stored && running().replication().isInSyncSet(primary.view().myself().configEpoch()));
+    }
+
+    /** Whether this primary cannot confirm writes until its replicas catch up. False if its settings need replicas that it lacks. */
+    public boolean awaitsReplicas() {
+        ClusterView view = view();
+        List<NodeView> replicas = view.replicasOf(id());
+        Configuration settings = running().configuration();
+        boolean needsOtherZone = settings.choice("cluster-write-quorum").is("zones");
+        return running().lacksReplicas() && replicas.size() >= settings.number("min-replicas-to-write").value()
+                && replicas.stream().anyMatch(replica -> !needsOtherZone || view.isInOtherZone(replica.id()));
     }
 
     /** Starts the node; {@link IllegalStateException} with its reason if it cannot start. */
