@@ -642,8 +642,8 @@
       </modules>
     </profile>
     <profile>
-      <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not name, and NullAway those of them
-           in src/main. A warning fails the build, and so does a line of these classes with more than 140 columns. -->
+      <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not exempt, and NullAway those of them
+           in src/main. A warning fails the build, and so do lines over 140 columns and mixed operators without parentheses. -->
       <id>checks</id>
       <properties>
         <errorprone>-Xplugin:ErrorProne
@@ -651,7 +651,7 @@
           -XepOpt:NullAway:AnnotatedPackages=io.granary
           <!-- The Lua interpreter represents nil by null, so any of its values may be null. -->
           -XepOpt:NullAway:UnannotatedSubPackages=io.granary.lua,${released.classes}
-          <!-- "a && b || c" needs no parentheses here. -->
+          <!-- tools/lint/OperatorPrecedence.java checks this. -->
           -Xep:OperatorPrecedence:OFF
           <!-- Nodes, views and marks are compared by identity. -->
           -Xep:ReferenceEquality:OFF
@@ -730,6 +730,26 @@
                 <goals><goal>read-project-properties</goal></goals>
                 <configuration>
                   <files><file>${maven.multiModuleProjectDirectory}/.mvn/released.properties</file></files>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>operator-precedence</id>
+                <inherited>false</inherited>
+                <phase>process-sources</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>exec "$(bin/jdk25)/bin/java" -XX:TieredStopAtLevel=1 tools/lint/OperatorPrecedence.java "$0"</argument>
+                    <argument>${released.classes}|${released.checked-classes}</argument>
+                  </arguments>
                 </configuration>
               </execution>
             </executions>
