@@ -70,6 +70,7 @@ final class ManyFailuresTest {
 
     @Test
     @Tag("soak")
+    @Tag("scale")
     void aThirdOf500SilentPrimariesIsReplacedWithinFiveSeconds() {
         start(500);
         write();
@@ -78,6 +79,7 @@ final class ManyFailuresTest {
 
     @Test
     @Tag("soak")
+    @Tag("scale")
     void aThirdOf500KilledPrimariesIsReplacedWithinFiveSeconds() {
         start(500);
         write();

@@ -24,6 +24,8 @@ final class SimulatedDisk {
     private long latencyMsMax = 20;
     private boolean full;
     private String durable;
+    private String parsedText;
+    private NodesFile parsed;
     /** The text that was written but not synced; null if there is none. */
     private String written;
     private boolean owed;
@@ -52,9 +54,13 @@ final class SimulatedDisk {
         return durable == null ? null : durable.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** As {@link #content()}, which must exist. */
+    /** As {@link #content()}, which must exist. Invariants ask for each pledge, so each version is parsed only once. */
     NodesFile file() {
-        return ((NodesFile.Loaded) NodesFile.load(content(), null)).file();
+        if (!durable.equals(parsedText)) {
+            parsed = ((NodesFile.Loaded) NodesFile.load(content(), null)).file();
+            parsedText = durable;
+        }
+        return parsed;
     }
 
     /** An operator replaces the file. */
