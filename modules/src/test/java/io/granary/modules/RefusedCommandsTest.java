@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RequestsFromSyntax;
 import java.util.HashSet;
@@ -25,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RefusedCommandsTest {
 
     private static final int REQUESTS = 50;
+    private static final int MANY_SEEDS = 4000;
 
     /** A document with such a string is a tree. */
     private static final int LARGE_BYTES = 10_000;
@@ -41,8 +41,9 @@ class RefusedCommandsTest {
     void theyHaveChangedNothing() {
         List<Command<SlotCall>> commands = commands();
         Set<String> done = new HashSet<>();
+        long[] seeds = Seeds.of(100, MANY_SEEDS);
         try (InProcess server = WithModules.server(false, 1_000_000)) {
-            for (long seed : Seeds.of(100, 4000)) {
+            for (long seed : seeds) {
                 server.ask("FLUSHALL");
                 RequestsFromSyntax.DATA.forEach(server::ask);
                 if (seed % 2 == 1) {
@@ -53,7 +54,8 @@ class RefusedCommandsTest {
                 send(seed, server, commands, done);
             }
         }
-        assertThat(done).as("commands that were not refused").hasSizeGreaterThan(commands.size() * Tier.size(8, 9) / 10);
+        int percent = seeds.length < MANY_SEEDS ? 80 : 90;
+        assertThat(done).as("commands that were not refused").hasSizeGreaterThan(commands.size() * percent / 100);
     }
 
     private static void send(long seed, InProcess server, List<Command<SlotCall>> commands, Set<String> done) {

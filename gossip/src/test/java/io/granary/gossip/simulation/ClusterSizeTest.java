@@ -36,9 +36,17 @@ final class ClusterSizeTest {
         assertThat(perNodeAndSecond).isBetween(200.0, 400.0);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {300, 1000})
+    @Tag("soak")
+    @Tag("scale")
+    void aLargeClusterAgreesAndOutlivesItsPrimaries(int size) {
+        aClusterAgreesAndOutlivesItsPrimaries(size);
+    }
+
     /** Prints one line of the table in docs/internals/adr/0008. */
     @ParameterizedTest
-    @ValueSource(ints = {10, 100, 300, 1000})
+    @ValueSource(ints = {10, 100})
     @Tag("soak")
     void aClusterAgreesAndOutlivesItsPrimaries(int size) {
         long startedNs = System.nanoTime();

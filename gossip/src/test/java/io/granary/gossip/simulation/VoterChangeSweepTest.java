@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * acknowledged write is lost, and a change that has begun ends without an operator. Only soak plays all cases.
  */
 @Tag("system")
+@Tag("seeded")
 final class VoterChangeSweepTest {
 
     /** Has no common divisor with the number of {@link Victims}, so that the sample has each kind. */

@@ -200,6 +200,7 @@ class FollowTest {
     /** The system property {@code granary.keys} can name another number of keys. */
     @EachOldServer
     @Tag("soak")
+    @Tag("scale")
     void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
         try (Move move = move(program, 0, true, Integer.getInteger("granary.keys", 1_000_000), PACE_NANOS)) {
             move.follow();

@@ -16,6 +16,7 @@ class MoveFromClusterTest {
 
     private static final int WAIT_MS_MAX = 1000;
     private static final int KEYS = 5000;
+    private static final int MANY_KEYS = Integer.getInteger("granary.keys", 1_000_000);
     /** The last slots of the first primary. They have the keys of two applications. */
     private static final int SLOTS = 300;
     private static final long PACE_NANOS = 20_000_000;
@@ -45,29 +46,42 @@ class MoveFromClusterTest {
     }
 
     @EachOldServer
-    void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
+    void keysMoveWhileBothSidesFail(OldServer program) throws IOException {
         try (ClusterMove move = new ClusterMove(program, folder, 1)) {
-            moveWhileBothSidesFail(move);
+            moveWhileBothSidesFail(move, KEYS, 1);
         }
     }
 
     @Test
-    void aMillionKeysMoveFromGranaryWhileBothSidesFail() throws IOException {
+    void keysMoveFromGranaryWhileBothSidesFail() throws IOException {
         try (ClusterMove move = new ClusterMove(folder, 1)) {
-            moveWhileBothSidesFail(move);
+            moveWhileBothSidesFail(move, KEYS, 1);
         }
     }
 
-    /**
-     * In turn, the line is cut, slots move in both clusters, and a primary of each fails. The system property {@code granary.keys} can name
-     * another number of keys.
-     */
-    private void moveWhileBothSidesFail(ClusterMove move) throws IOException {
+    @EachOldServer
+    @Tag("scale")
+    void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
+        try (ClusterMove move = new ClusterMove(program, folder, 1)) {
+            moveWhileBothSidesFail(move, MANY_KEYS, ROUNDS);
+        }
+    }
+
+    @Test
+    @Tag("scale")
+    void aMillionKeysMoveFromGranaryWhileBothSidesFail() throws IOException {
+        try (ClusterMove move = new ClusterMove(folder, 1)) {
+            moveWhileBothSidesFail(move, MANY_KEYS, ROUNDS);
+        }
+    }
+
+    /** In turn, the line is cut, slots move in both clusters, and a primary of each fails. */
+    private void moveWhileBothSidesFail(ClusterMove move, int keys, int rounds) throws IOException {
         System.out.println("seed " + seed);
-        move.fill(Integer.getInteger("granary.keys", 1_000_000));
+        move.fill(keys);
         move.startWriters(seed, PACE_NANOS);
         move.follow();
-        for (int round = 0; round < ROUNDS; round++) {
+        for (int round = 0; round < rounds; round++) {
             move.cutLine();
             move.applications().awaitWrites(100);
             move.mendLine();

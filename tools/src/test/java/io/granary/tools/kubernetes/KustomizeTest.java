@@ -194,11 +194,32 @@ class KustomizeTest {
                 .contains("3 primaries, 3 replicas, 16,384 of 16,384 slots covered");
     }
 
-    /** Nine pods in three zones, as the manual describes them. */
+    @Test
+    @Timeout(900)
+    void noWriteIsLostInOneStepOfEachKind() throws IOException {
+        prepareZones();
+        try (PodsUnderLoad pods = applyUnderLoad()) {
+            pods.take("an update", kubernetes::update);
+            pods.take("all pods are deleted", kubernetes::deleteAll);
+            pods.take("a pod and its volume are deleted", () -> kubernetes.deleteWithVolume(0));
+            pods.take("a pod is deleted", () -> kubernetes.delete(1));
+            pods.verify();
+            loseZone(pods, Kubernetes.MACHINES.getFirst(), true);
+            pods.verify();
+        }
+    }
+
     @Test
     @Timeout(7200)
     @Tag("seeded")
+    @Tag("scale")
     void noWriteIsLostInManySteps() throws IOException {
+        prepareZones();
+        takeSteps(true);
+    }
+
+    /** Nine pods in three zones, as the manual describes them. */
+    private void prepareZones() throws IOException {
         kubernetes.start(true);
         String last = "granary-5.granary-nodes:6379";
         kubernetes.edit("granary.conf", last,
@@ -206,12 +227,12 @@ class KustomizeTest {
         kubernetes.edit("granary.conf", "cluster-init-replicas 1", "cluster-init-replicas 2");
         promise("zones");
         kubernetes.edit("statefulset.yaml", "replicas: 6", "replicas: 9");
-        takeSteps(true);
     }
 
     @Test
     @Timeout(7200)
     @Tag("seeded")
+    @Tag("scale")
     void noWriteIsLostInManyStepsOfSixPods() throws IOException {
         kubernetes.start(false);
         takeSteps(false);
