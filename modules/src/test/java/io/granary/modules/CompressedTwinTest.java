@@ -226,6 +226,9 @@ class CompressedTwinTest {
             };
         });
         assertThat(ask("FT.SEARCH hashes *").items()).hasSizeGreaterThan(10);
+        compression.set(0, new byte[0]);
+        ask("SORT numbers " + "GET h*->padding ".repeat(50) + "STORE sorted");
+        assertThat(ask("LRANGE sorted 0 -1").items()).hasSize(5000);
     }
 
     private void play(Supplier<String> requests) {

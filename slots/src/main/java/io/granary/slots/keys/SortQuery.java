@@ -7,23 +7,16 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.GrowingResult;
 import io.granary.slots.command.KeyOption;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.keyspace.Encoding;
-import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.list.ListCursor;
-import io.granary.slots.list.ListKind;
 import io.granary.slots.list.ListValue;
 import io.granary.slots.packed.DoubleParser;
-import io.granary.slots.packed.Listpack;
-import io.granary.slots.packed.ListpackBuilder;
-import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.set.SetCursor;
 import io.granary.slots.set.SetValue;
 import io.granary.slots.sortedset.SortedSetCursor;
 import io.granary.slots.sortedset.SortedSetValue;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -290,52 +283,35 @@ final class SortQuery implements AutoCloseable {
 
     private void store(long first, long end) {
         SlotStore keys = call.store();
-        try (NativeBytes list = new NativeBytes()) {
-            ListpackBuilder builder = new ListpackBuilder(list);
-            forEachResult(first, end, value -> {
-                growth.add(value == null ? 0 : value.length());
-                if (value == null) {
-                    builder.add(list.segment(), 0, 0);
-                } else {
-                    builder.add(value.bytes(), value.offset(), value.length());
-                }
-            });
-            builder.end();
+        try (ResultList list = new ResultList(call, storeArg, growth)) {
+            forEachResult(first, end, list::add);
             long previous = call.lookupWrite(storeArg);
-            if (builder.count() > 0) {
-                ListKind lists = new ListKind();
-                int kind = lists.encodingOf(Encoding.LISTPACK, list.segment(), 0, list.length(), call.settings().limits())
-                        .kind(ValueType.LIST);
+            if (list.size() > 0) {
                 int formerType = call.formerType(keys, previous);
-                long record = call.put(
-                        keys, storeArg, previous, list.segment(), 0, list.length(), kind, SlotCall.NO_EXPIRY);
+                long record = list.store(previous);
                 call.replaced(keys, formerType, record);
-                if (list.length() > PackedValue.BYTES_MAX) {
-                    lists.grow(keys, record, call.hash(storeArg));
-                }
                 if (showsOrderOfSet && call.recording()) {
-                    repeat(list.segment(), builder.count());
+                    repeat(Objects.requireNonNull(ListValue.of(call, storeArg, record)));
                 }
-                call.changedMany(builder.count());
+                call.changedMany(list.size());
                 call.alsoChanged(keys, storeArg, "sortstore");
             } else if (previous != SlotStore.NONE) {
                 keys.remove(previous, call.hash(storeArg));
                 call.changed(storeArg, "del");
             }
-            call.reply().integer(builder.count());
+            call.reply().integer(list.size());
         }
     }
 
     /** Replicates the stored list in place of the call. */
-    private void repeat(MemorySegment listpack, long count) {
+    private void repeat(ListValue list) {
         call.rewriteAsDeletion(storeArg, false);
-        PackedElement element = new PackedElement();
-        long at = Listpack.first(0);
-        for (long left = count; left > 0; left -= REPEATED_TOGETHER) {
+        ListCursor cursor = list.from(0, false);
+        for (long left = list.size(); left > 0; left -= REPEATED_TOGETHER) {
             int together = (int) Math.min(left, REPEATED_TOGETHER);
             Effects effects = call.rewrite(2 + together).arg("RPUSH").arg(call.request(), storeArg);
-            for (int i = 0; i < together; i++, at = Listpack.next(listpack, at)) {
-                element.read(listpack, at);
+            for (int i = 0; i < together && cursor.next(); i++) {
+                PackedElement element = cursor.element();
                 effects.argCopy(element.bytes(), element.offset(), element.length());
             }
         }
