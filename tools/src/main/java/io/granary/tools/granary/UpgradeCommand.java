@@ -64,7 +64,7 @@ final class UpgradeCommand implements Callable<Integer> {
 
     @Option(names = "--to-version", paramLabel = "VERSION",
             description = "the installed version, such as 0.5.0. Use it for every downgrade. A cluster with compression requires this "
-                    + "option or --same-version")
+                    + "option")
     private @Nullable String version;
 
     @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")
@@ -89,9 +89,7 @@ final class UpgradeCommand implements Callable<Integer> {
                 "--to-version needs a version such as 0.5.0");
         Survey survey = options.cluster(node).members();
         requireOneCommandEach(survey, command);
-        if (version != null || !sameVersion) {
-            CompressionDowngrade.requireSafe(survey, version);
-        }
+        CompressionDowngrade.requireSafe(survey, version);
         List<Address> seeds = survey.reports().stream().map(NodeReport::address).filter(address -> address.port() != 0).toList();
         Instant begun = since != null ? since : RollingUpgrade.beginning(survey);
         touched = since != null;
@@ -103,7 +101,7 @@ final class UpgradeCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         if (version != null) {
-            CompressionDowngrade.rewriteFiles(upgrade.remaining(survey), version, options.patientAccess());
+            CompressionDowngrade.rewriteFiles(upgrade.remaining(survey), version, options.access(), timeoutMs);
         }
         tell(run(upgrade, begun));
         return ExitCode.OK;

@@ -6,6 +6,8 @@ import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Stability;
+import io.granary.tools.cluster.Survey;
+import io.granary.tools.upgrade.CompressionDowngrade;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -31,6 +33,7 @@ public final class Rollout {
     private final long timeoutMs;
     private final Consumer<String> progress;
     private final Set<String> restarted = new LinkedHashSet<>();
+    private boolean downgradePrepared;
 
     /** @param timeoutMs limits the wait for each pod */
     public Rollout(KubernetesApi api, String name, int port, Access access, long timeoutMs, Consumer<String> progress) {
@@ -61,7 +64,7 @@ public final class Rollout {
                 } else if (set.pods().stream().allMatch(pod -> pod.ready() && !pod.outdated())) {
                     return verified(set.pods());
                 } else {
-                    state = advance(set.pods());
+                    state = advance(set);
                 }
             } catch (KubernetesApi.TryLater refusal) {
                 state = "Waiting: " + refusal.getMessage();
@@ -80,9 +83,13 @@ public final class Rollout {
     }
 
     /** Takes one step if that is safe. Returns the step, or the reason to wait. */
-    private String advance(List<Pod> pods) throws IOException {
+    private String advance(StatefulSet set) throws IOException {
+        List<Pod> pods = set.pods();
         List<Pod> unready = pods.stream().filter(pod -> !pod.ready()).toList();
         PodNodes nodes = new PodNodes(pods, port, access);
+        if (!downgradePrepared && set.version().filter(CompressionDowngrade::lacksCompression).isPresent()) {
+            prepareDowngrade(pods, set.version().orElseThrow());
+        }
         for (Pod pod : unready) {
             // the update may be what repairs this pod
             boolean runsAsMember = nodes.is(pod, node -> node.runs() && !node.isOutsider());
@@ -105,6 +112,14 @@ public final class Rollout {
         // replicas first, so that each shard fails over only once, and to an updated node
         return evict(pods.stream().filter(Pod::outdated).min(Comparator.comparing(pod -> nodes.is(pod, node -> !node.slots().isEmpty())))
                 .orElseThrow());
+    }
+
+    private void prepareDowngrade(List<Pod> pods, String version) throws IOException {
+        Survey outdated = Survey.withServers(pods.stream().filter(pod -> pod.outdated() && !pod.ip().isEmpty())
+                .map(pod -> new Address(pod.ip(), port)).toList(), access);
+        CompressionDowngrade.requireSafe(outdated, version);
+        CompressionDowngrade.rewriteFiles(outdated.answering(), version, access, timeoutMs);
+        downgradePrepared = true;
     }
 
     private static Optional<String> instability(List<Pod> pods, PodNodes nodes) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Streams;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -11,7 +12,9 @@ import java.util.regex.Pattern;
  *
  * @param observed whether the controller has seen the latest specification. Until then, outdated pods look current
  */
-record StatefulSet(int replicas, boolean observed, JsonNode annotations, List<Pod> pods) {
+record StatefulSet(int replicas, boolean observed, JsonNode annotations, List<Pod> pods, String image) {
+
+    private static final Pattern VERSION_TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
 
     static StatefulSet of(JsonNode set, JsonNode podList) {
         // the selector may also match the pods of Jobs
@@ -20,6 +23,11 @@ record StatefulSet(int replicas, boolean observed, JsonNode annotations, List<Po
                 .filter(pod -> own.matcher(pod.name()).matches()).sorted(Comparator.comparingInt(Pod::ordinal)).toList();
         return new StatefulSet(set.at("/spec/replicas").asInt(),
                 set.at("/status/observedGeneration").asLong() == set.at("/metadata/generation").asLong(),
-                set.at("/metadata/annotations"), pods);
+                set.at("/metadata/annotations"), pods, set.at("/spec/template/spec/containers/0/image").asText());
+    }
+
+    /** The version that new pods will run, if the tag of their image names one. */
+    Optional<String> version() {
+        return VERSION_TAG.matcher(image).results().map(tag -> tag.group(1)).findFirst();
     }
 }

@@ -40,18 +40,18 @@ public final class CompressionDowngrade {
                 .anyMatch(field -> node.info().number(field) > 0);
     }
 
-    private static boolean lacksCompression(String version) {
+    public static boolean lacksCompression(String version) {
         return WITHOUT_COMPRESSION.matcher(version).matches();
     }
 
     /** Before a downgrade, replaces the files that may date from a time with compression. One node after the other writes them. */
-    public static void rewriteFiles(List<NodeReport> nodes, String version, Access access) throws IOException {
+    public static void rewriteFiles(List<NodeReport> nodes, String version, Access access, long timeoutMs) throws IOException {
         try (Links links = new Links(access)) {
             for (NodeReport node : nodes) {
                 if (lacksCompression(version) && node.info().number("compression_enabled") == 0 && node.info().number("aof_enabled") == 1) {
-                    awaitRewrite(node, links);
+                    awaitRewrite(node, links, timeoutMs);
                     links.require(node, "BGREWRITEAOF");
-                    if (!awaitRewrite(node, links).text("aof_last_bgrewrite_status").equals("ok")) {
+                    if (!awaitRewrite(node, links, timeoutMs).text("aof_last_bgrewrite_status").equals("ok")) {
                         throw new ClusterUnhealthy(node.address() + " cannot rewrite its append-only file; its log says why");
                     }
                 }
@@ -59,9 +59,9 @@ public final class CompressionDowngrade {
         }
     }
 
-    private static InfoText awaitRewrite(NodeReport node, Links links) throws IOException {
+    private static InfoText awaitRewrite(NodeReport node, Links links, long timeoutMs) throws IOException {
         InfoText[] info = new InfoText[1];
-        boolean ended = Deadline.inMs(links.access().timeoutMs()).await(() -> {
+        boolean ended = Deadline.inMs(timeoutMs).await(() -> {
             info[0] = InfoText.parse(links.require(node, "INFO", "persistence").text());
             return info[0].number("aof_rewrite_in_progress") == 0 && info[0].number("aof_rewrite_scheduled") == 0;
         });

@@ -42,6 +42,7 @@ class RolloutTest {
     private final Queue<Integer> refusals = new ConcurrentLinkedQueue<>();
     private final HttpServer server;
     private final KubernetesApi api;
+    private volatile String image = "registry:5000/granary:latest";
 
     RolloutTest(@TempDir Path account) throws IOException {
         TestCertificates.in(account);
@@ -49,8 +50,9 @@ class RolloutTest {
         Files.writeString(account.resolve("token"), "token");
         server = HttpServer.create(new InetSocketAddress(Address.LOOPBACK, 0), 0);
         server.createContext("/apis/apps/v1/namespaces/shop/statefulsets/db", exchange -> reply(exchange, 200, """
-                {"metadata": {"name": "db", "annotations": {"tls": "no"}}, "spec": {"replicas": %d}, "status": {"updateRevision": "new"}}
-                """.formatted(pods.size())));
+                {"metadata": {"name": "db", "annotations": {"tls": "no"}}, "status": {"updateRevision": "new"},
+                 "spec": {"replicas": %d, "template": {"spec": {"containers": [{"image": "%s"}]}}}}
+                """.formatted(pods.size(), image)));
         server.createContext("/api/v1/namespaces/shop/pods", this::list);
         server.createContext("/api/v1/namespaces/shop/pods/", this::evict);
         server.start();
@@ -115,6 +117,18 @@ class RolloutTest {
         refusals.addAll(List.of(403, 429));
         assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessage("Kubernetes answers 403: the reason");
         assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-1", "db-2", "db-0");
+    }
+
+    @Test
+    void noPodIsDowngradedWhileCompressionIsOn() throws IOException {
+        addPod(true, true);
+        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
+            node.call("CONFIG", "SET", "compression", "yes");
+        }
+        image = "registry:5000/granary:0.5.0@sha256:abc";
+        assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("CONFIG SET compression no");
+        image = "registry:5000/granary:0.10.0";
+        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
     }
 
     @Test
