@@ -26,7 +26,7 @@ final class StandIn implements Closeable {
     private static final List<String> AS_THE_REAL_NODE = List.of(
             "cluster-enabled", "cluster-promise", "cluster-write-quorum", "cluster-linearizable-reads", "cluster-replica-exclusion",
             "cluster-keyspace-events", "notify-keyspace-events", "appendonly", "appendfsync", "maxmemory-policy", "io-transport",
-            "latency-monitor-threshold", "slowlog-log-slower-than");
+            "latency-monitor-threshold", "slowlog-log-slower-than", "compression");
     private static final List<String> TLS_FILES = List.of("tls-cert-file", "tls-key-file");
     private static final List<String> TLS_TEXTS = List.of("tls-key-file-pass", "tls-protocols", "tls-ciphers", "tls-ciphersuites");
 

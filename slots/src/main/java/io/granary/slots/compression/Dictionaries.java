@@ -5,10 +5,12 @@ import static io.granary.resp.Segments.getShort;
 import static io.granary.resp.Segments.setByte;
 import static io.granary.resp.Segments.setShort;
 
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,16 +29,25 @@ public final class Dictionaries {
     /** The length of the shortest value that is compressed. */
     public static final int PLAIN_BYTES_MIN = 64;
 
+    /** The length of the {@link #buffer}. */
+    public static final int BUFFER_BYTES = 8 << 10;
+
     private static final int NUMBER = Short.BYTES;
     private static final int HEADER_BYTES = NUMBER + 1;
 
     /** Among 64 bytes, random data have about 57 different ones, Base64 has 41, and text has 30. */
     private static final int DIFFERENT_IN_NOISE = 52;
 
+    /** Binary fractions of a value's length. Their distances differ, or the sample would hit the equal headers of a leaf's elements. */
+    private static final int[] SAMPLED_PLACES =
+            IntStream.range(0, PLAIN_BYTES_MIN).map(i -> (i * PLAIN_BYTES_MIN) + (((i * i % PLAIN_BYTES_MIN) + i) / 2)).toArray();
+    private static final int PLACE_BITS = 12;
+
     private final MemorySegment memory;
     private final @Nullable Dictionary[] byNumber = new Dictionary[COUNT_MAX];
     private final LongAdder attemptedBytes = new LongAdder();
     private final LongAdder resultBytes = new LongAdder();
+    private final ThreadLocal<MemorySegment> buffers = ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(BUFFER_BYTES));
     private volatile long memoryBytes;
     private volatile int count;
 
@@ -110,8 +121,17 @@ public final class Dictionaries {
 
     // -- frames
 
+    /** This thread's memory for one short value or frame. It stays in the CPU cache, unlike the free cells of a thousand lock stripes. */
+    public MemorySegment buffer() {
+        return buffers.get();
+    }
+
     /** Whether a value has a suitable length, and does not look compressed or encrypted. This costs far less than a failed attempt. */
     public boolean isWorthTrying(long value, long length) {
+        return isWorthTrying(memory, value, length);
+    }
+
+    public static boolean isWorthTrying(MemorySegment bytes, long value, long length) {
         if (length < PLAIN_BYTES_MIN || length > Codec.PLAIN_BYTES_MAX) {
             return false;
         }
@@ -120,9 +140,8 @@ public final class Dictionaries {
         long third = 0;
         long fourth = 0;
         for (int i = 0; i < PLAIN_BYTES_MIN; i++) {
-            // The distances differ, or the sample would hit the equal headers of a leaf's elements.
-            long jitter = (i * i % PLAIN_BYTES_MIN + i) / 2 * (length / PLAIN_BYTES_MIN) / PLAIN_BYTES_MIN;
-            long sampled = getByte(memory, value + i * length / PLAIN_BYTES_MIN + jitter);
+            // adding i keeps the places of a short value distinct
+            long sampled = getByte(bytes, value + i + ((SAMPLED_PLACES[i] * (length - PLAIN_BYTES_MIN)) >>> PLACE_BITS));
             // A set of 256 bits, without branches: noise would make the processor mispredict them.
             long bit = 1L << sampled;
             long upper = sampled >> 7;
@@ -145,19 +164,23 @@ public final class Dictionaries {
      * value. A caller that stores the frame must {@link #retain} the dictionary.
      */
     public int compress(Dictionary dictionary, long value, int length, long frame) {
-        int written = dictionary.codec.compress(memory, value, length, memory, frame + HEADER_BYTES, length - HEADER_BYTES - 1);
+        return compress(dictionary, memory, value, length, memory, frame);
+    }
+
+    public int compress(Dictionary dictionary, MemorySegment from, long value, int length, MemorySegment to, long frame) {
+        int written = dictionary.codec.compress(from, value, length, to, frame + HEADER_BYTES, length - HEADER_BYTES - 1);
         attemptedBytes.add(length);
         resultBytes.add(written < 0 ? length : written);
-        setShort(memory, frame, (short) (length - 1));
-        setByte(memory, frame + NUMBER, (byte) dictionary.number());
+        setShort(to, frame, (short) (length - 1));
+        setByte(to, frame + NUMBER, (byte) dictionary.number());
         return written < 0 ? written : HEADER_BYTES + written;
     }
 
     /** @throws CorruptFrameException unless the frame expands to {@code plainLength} bytes */
-    public void expand(long frame, int frameBytes, long into, int plainLength) {
+    public void expand(long frame, int frameBytes, MemorySegment to, long into, int plainLength) {
         Dictionary dictionary = byNumber[numberOf(frame)];
         if (dictionary == null || frameBytes <= HEADER_BYTES
-                || !dictionary.codec.expand(memory, frame + HEADER_BYTES, frameBytes - HEADER_BYTES, memory, into, plainLength)) {
+                || !dictionary.codec.expand(memory, frame + HEADER_BYTES, frameBytes - HEADER_BYTES, to, into, plainLength)) {
             throw new CorruptFrameException();
         }
     }

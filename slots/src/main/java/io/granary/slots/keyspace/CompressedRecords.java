@@ -2,6 +2,7 @@ package io.granary.slots.keyspace;
 
 import static io.granary.resp.Segments.getInt;
 
+import io.granary.resp.ReplyWriter;
 import io.granary.resp.Segments;
 import io.granary.slots.compression.Codec;
 import io.granary.slots.compression.CorruptFrameException;
@@ -13,6 +14,7 @@ import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.SequenceTree;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.Views;
+import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,10 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
 
     /** A shorter string is expanded for each read of a part. */
     private static final int OPENED_BY_READS_BYTES_MIN = 4096;
+
+    // Results of prepare.
+    private static final int STAYS_PLAIN = -1;
+    private static final int NOT_TRIED = -2;
 
     /** Written with the slot's lock held; any thread may read it. */
     private long savedBytes;
@@ -59,7 +65,7 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
     }
 
     /** The share of one key in {@link #savedBytes()}. */
-    final long savedBytes(long record) {
+    public final long savedBytes(long record) {
         if (isCompressed(record)) {
             return heap.rounded(plainPrefixBytes(record) + valueLength(record)) - heap.capacity(record);
         }
@@ -106,6 +112,19 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
             view = views.add(record, prefixBytes, frame(record), frameBytes, (int) valueLength(record));
         }
         return view + prefixBytes;
+    }
+
+    /** Replies with a packed value. A short compressed one needs no view. */
+    public final void reply(long record, ReplyWriter reply) {
+        long length = valueLength(record);
+        if (isCompressed(record) && length <= Dictionaries.BUFFER_BYTES) {
+            MemorySegment buffer = dictionaries().buffer();
+            int frameBytes = (int) RecordLayout.valueLength(memory, record, header(record));
+            dictionaries().expand(frame(record), frameBytes, buffer, 0, (int) length);
+            reply.bulk(buffer, 0, length);
+        } else {
+            reply.bulk(memory, valueOffset(record), length);
+        }
     }
 
     /** False if the record is compressed and cannot be expanded. */
@@ -180,9 +199,13 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
     /** Whether a packed value is compressed, or would be tried. */
     final boolean isCandidate(long record) {
         long length = valueLength(record);
-        return isCompressed(record) || (length <= bytesMax(record) && dictionaries().isWorthTrying(valueOffset(record), length)
-                && getInt(memory, valueOffset(record)) != HYPERLOGLOG
-                && !ReservedKeys.contains(memory, keyOffset(record), keyLength(record)));
+        return isCompressed(record) || (length <= bytesMax(record)
+                && isCandidate(memory, keyOffset(record), keyLength(record), memory, valueOffset(record), length));
+    }
+
+    private static boolean isCandidate(MemorySegment key, long keyOffset, int keyLength, MemorySegment value, long offset, long length) {
+        return Dictionaries.isWorthTrying(value, offset, length) && getInt(value, offset) != HYPERLOGLOG
+                && !ReservedKeys.contains(key, keyOffset, keyLength);
     }
 
     /** The most bytes that {@link #compress} could free. */
@@ -205,9 +228,45 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
         return tree;
     }
 
-    /** Follows the write of a whole value. A string is rarely edited afterwards, so it does not stay open. The record may move. */
-    final long written(long record, long hash) {
-        if (dictionary() == null) {
+    /**
+     * Precedes the write of a whole value. It compresses a short string into the {@linkplain Dictionaries#buffer buffer}, so that no plain
+     * record is needed. Returns the length of the frame that the caller stores in place of the value, or a negative constant.
+     */
+    final int prepare(
+            MemorySegment key, long keyOffset, int keyLength, MemorySegment value, long offset, long length, int kind, long expiryMs) {
+        Dictionary dictionary = dictionary();
+        if (dictionary == null) {
+            return STAYS_PLAIN;
+        }
+        if (!KindByte.isString(kind) || length > Dictionaries.BUFFER_BYTES || !value.isNative() || !key.isNative()) {
+            return NOT_TRIED;
+        }
+        if (!isCandidate(key, keyOffset, keyLength, value, offset, length)) {
+            return STAYS_PLAIN;
+        }
+        int frameBytes = dictionaries().compress(dictionary, value, offset, (int) length, dictionaries().buffer(), 0);
+        return savesEnough(keyLength, length, frameBytes, expiryMs != RecordLayout.NO_EXPIRY) ? frameBytes : STAYS_PLAIN;
+    }
+
+    private boolean savesEnough(int keyLength, long length, int frameBytes, boolean expires) {
+        // only its length tells a frame from a reference
+        return frameBytes > Reference.BYTES && Dictionaries.savesEnough(
+                heap.rounded(RecordLayout.prefixBytes(keyLength, length, expires) + length),
+                heap.rounded(RecordLayout.prefixBytes(keyLength, frameBytes, expires) + frameBytes));
+    }
+
+    /**
+     * Follows the write of a whole value. A string is rarely edited afterwards, so it does not stay open. The record may move.
+     *
+     * @param prepared the result of {@link #prepare}
+     */
+    final long written(long record, long hash, int prepared) {
+        if (prepared == STAYS_PLAIN) {
+            return record;
+        }
+        if (prepared != NOT_TRIED) {
+            dictionaries().retain(dictionaries().numberOf(frame(record)));
+            markCompressed(record);
             return record;
         }
         if (isString(record)) {
@@ -244,12 +303,10 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
         try {
             int frameBytes = dictionaries().compress(dictionary, valueOffset(record), length, frame);
             boolean expires = expiry(record) != RecordLayout.NO_EXPIRY;
-            long prefixBytes = RecordLayout.prefixBytes(keyLength(record), frameBytes, expires);
-            long plainBytes = heap.rounded(RecordLayout.prefixBytes(keyLength(record), length, expires) + length);
-            // only its length tells a frame from a reference
-            if (frameBytes <= Reference.BYTES || !Dictionaries.savesEnough(plainBytes, heap.rounded(prefixBytes + frameBytes))) {
+            if (!savesEnough(keyLength(record), length, frameBytes, expires)) {
                 return record;
             }
+            long prefixBytes = RecordLayout.prefixBytes(keyLength(record), frameBytes, expires);
             long cell = heap.allocate(prefixBytes + frameBytes);
             Segments.copy(memory, frame, memory, cell + prefixBytes, frameBytes);
             replace(record, hash, cell, frameBytes, expires);
@@ -265,7 +322,9 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
     final void markCompressed(long record) {
         RecordLayout.compressed(memory, record);
         addSavedBytes(savedBytes(record));
-        if (database.compression != null || database.resultCompression != null || ownViews != null) {
+        if (database.compression != null) {
+            database.compression.forgetView(slot, record);
+        } else if (database.resultCompression != null || ownViews != null) {
             views().forget(record);
         }
     }

@@ -66,6 +66,7 @@ public final class Compression {
      */
     public void set(SlotSet slots, byte @Nullable [] content) {
         Dictionary dictionary = content == null ? null : acquire(content);
+        walk.dictionaries().local = false;
         try {
             existing(slots).forEach(slot -> {
                 StripeLock lock = keyspace.lock(slot);
@@ -119,6 +120,11 @@ public final class Compression {
         return walk.dictionaries().isAnyCompressed();
     }
 
+    /** Whether a load has chosen the states for data that came without any, and no state was {@linkplain #set set} since. */
+    public boolean isLocal() {
+        return walk.dictionaries().local;
+    }
+
     /** Adopts the states of the databases that are served from now on. All locks are held. */
     void replaceBy(SlotDictionaries ofSlots) {
         SlotDictionaries old = walk.dictionaries();
@@ -166,6 +172,14 @@ public final class Compression {
         }
         lock.settleLater(values);
         return values;
+    }
+
+    /** As {@link Views#forget}, for a locked slot. Unlike {@link #use}, it leaves nothing to settle. */
+    void forgetView(int slot, long cell) {
+        OpenValues values = open[slot & (open.length - 1)];
+        if (values != null) {
+            values.views().forget(cell);
+        }
     }
 
     /** Sets how much memory the open values may take between two commands. With 0, each command compresses what it has edited. */

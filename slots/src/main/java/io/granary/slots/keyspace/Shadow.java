@@ -73,6 +73,11 @@ public final class Shadow {
         keyspace.compression().existing(slots).forEach(slot -> databases[0].dictionaries.set(slot, dictionary, isUsed(slot)));
     }
 
+    /** Notes that the states are {@linkplain Compression#isLocal local}. */
+    public void markStatesAsLocal() {
+        databases[0].dictionaries.local = true;
+    }
+
     private boolean isUsed(int slot) {
         for (int i = 0; i < databases.length; i = keyspace.numbers().nextAt(slot, i)) {
             if (databases[i].storeIfPresent(slot) != null) {

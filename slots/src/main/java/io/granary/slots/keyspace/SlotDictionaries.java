@@ -26,6 +26,9 @@ final class SlotDictionaries {
     private volatile int compressedSlots;
     private volatile int slotsToWalk;
 
+    /** See {@link Compression#isLocal}. */
+    volatile boolean local;
+
     SlotDictionaries(Dictionaries dictionaries, int slots) {
         this.dictionaries = dictionaries;
         this.slots = slots;

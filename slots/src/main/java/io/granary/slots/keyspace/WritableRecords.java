@@ -1,6 +1,7 @@
 package io.granary.slots.keyspace;
 
 import io.granary.resp.Segments;
+import io.granary.slots.compression.Dictionaries;
 import io.granary.slots.memory.MappedMemory;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.Reference;
@@ -115,6 +116,19 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
     public long insert(
             MemorySegment key, long keyOffset, int keyLength, long hash,
             MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
+        int prepared = prepare(key, keyOffset, keyLength, value, valueOffset, valueLength, kind, expiryMs);
+        long record = insertBytes(key, keyOffset, keyLength, hash, prepared < 0 ? value : dictionaries().buffer(),
+                prepared < 0 ? valueOffset : 0, prepared < 0 ? valueLength : prepared, kind, expiryMs);
+        record = written(record, hash, prepared);
+        if (announcing) {
+            announce(record);
+        }
+        return record;
+    }
+
+    private long insertBytes(
+            MemorySegment key, long keyOffset, int keyLength, long hash,
+            MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
         table.prepareToAdd();
         boolean wide = RecordLayout.isWide(keyLength, valueLength);
         boolean expires = expiryMs != RecordLayout.NO_EXPIRY;
@@ -136,10 +150,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
         if (expires) {
             database.addToExpiring(slot, 1);
         }
-        if (announcing) {
-            announce(record);
-        }
-        return written(record, hash);
+        return record;
     }
 
     /** Publishes the event {@code new} of a key. */
@@ -159,6 +170,16 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
     public long overwrite(
             long record, long hash,
             MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
+        if (dictionary() == null) {
+            return overwriteBytes(record, hash, value, valueOffset, valueLength, kind, expiryMs);
+        }
+        int prepared = prepare(memory, keyOffset(record), keyLength(record), value, valueOffset, valueLength, kind, expiryMs);
+        long target = overwriteBytes(record, hash, prepared < 0 ? value : dictionaries().buffer(), prepared < 0 ? valueOffset : 0,
+                prepared < 0 ? valueLength : prepared, kind, expiryMs);
+        return written(target, hash, prepared);
+    }
+
+    private long overwriteBytes(long record, long hash, MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
         long header = header(record);
         int before = RecordLayout.kind(header);
         long target = record;
@@ -188,7 +209,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
         if (!plain || !KindByte.isString(before)) {
             replaced(hash, KindByte.type(before) != KindByte.type(kind));
         }
-        return written(target, hash);
+        return target;
     }
 
     /** Sets the expiry, or removes it if {@code expiryMs} is -1. The record may move. */
@@ -405,7 +426,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
         boolean expired = RecordLayout.expiry(memory, record, header) != RecordLayout.NO_EXPIRY;
         long capacity = heap.capacity(record);
         long target = bytes > capacity ? largerCell(growing ? bytes + slack(bytes, capacity) : bytes, kept)
-                : growing || heap.rounded(bytes) * 4 >= capacity * 3 ? record : smallerCell(record, bytes);
+                : growing || fitsClosely(bytes, capacity, kept) ? record : smallerCell(record, bytes);
         if (target == record) {
             noteExpiry(record, hash, expired, expires);
             if (record + head + room > value) {
@@ -428,6 +449,13 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
                 memory, target, marks.current(), RecordLayout.group(header), kind, RecordLayout.clock(header), keyLength, newValueLength,
                 expires, expiryMs);
         return target;
+    }
+
+    /** In a compressed slot, a new value gets the smallest cell. Its size varies with its content, and spare room would accumulate. */
+    private boolean fitsClosely(long bytes, long capacity, long kept) {
+        long rounded = heap.rounded(bytes);
+        return rounded == capacity
+                || (rounded * 4 >= capacity * 3 && (kept > 0 || bytes > Dictionaries.BUFFER_BYTES || dictionary() == null));
     }
 
     /** A long value gets untouched pages, which take memory only as {@link #moveValue} gives the old ones back. */

@@ -40,7 +40,7 @@ public final class Views {
     public long add(long cell, long prefixBytes, long frame, int frameBytes, int plainLength) {
         long view = heap.allocate(prefixBytes + plainLength);
         try {
-            heap.memory().dictionaries().expand(frame, frameBytes, view + prefixBytes, plainLength);
+            heap.memory().dictionaries().expand(frame, frameBytes, heap.memory().segment(), view + prefixBytes, plainLength);
         } catch (RuntimeException fault) {
             heap.free(view);
             throw fault;
