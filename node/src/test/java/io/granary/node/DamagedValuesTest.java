@@ -201,6 +201,22 @@ class DamagedValuesTest {
     }
 
     @Test
+    @Tag("system")
+    void aReplicaThatMeetsACorruptFrameInAWriteTakesAFullSync() {
+        try (TestNode node = start("--compression", "yes"); Connection client = node.connect();
+                TestNode other = start("--replicaof", "127.0.0.1", "" + node.port()); Connection replica = other.connect()) {
+            await().until(() -> other.node().keyspace().compression().isOn());
+            ask(client, "SET spoiled " + "x".repeat(1000));
+            await().until(() -> ask(replica, "STRLEN spoiled").endsWith("1000"));
+            ValueDamage.spoilFrames(other);
+            ask(client, "APPEND spoiled y");
+            await().untilAsserted(() -> assertThat(ask(replica, "STRLEN spoiled")).endsWith("1001"));
+            assertThat(ask(replica, "GET spoiled")).isEqualTo(ask(client, "GET spoiled"));
+            assertThat(ask(client, "INFO stats")).contains("sync_full:2");
+        }
+    }
+
+    @Test
     void aSortThatMeetsACorruptFrameInAPatternGetsAnError() {
         try (TestNode node = start("--compression", "yes"); Connection client = node.connect()) {
             ForcedCompression.apply(node.node(), SlotSet.ALL, "");

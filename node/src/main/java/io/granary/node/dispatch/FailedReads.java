@@ -25,8 +25,8 @@ final class FailedReads {
     /** Marks the damaged value among the keys of a call, and returns the error for the client. Returns null if there is none. */
     static @Nullable CommandException damage(NodeCall call, Command<NodeCall> command, RuntimeException fault) {
         boolean reads = command.is(CommandFlag.READONLY);
-        // Such a write has changed at most the damaged value itself. A replica cannot refuse the write, though.
-        boolean beforeWrite = fault instanceof CorruptFrameException && call.changes() == 0 && !call.settings().streamed();
+        // Such a write has changed at most the damaged value itself. A replica that fails it asks for a full sync.
+        boolean beforeWrite = fault instanceof CorruptFrameException && call.changes() == 0;
         if (!(reads || beforeWrite) || fault instanceof CommandFault || ValueCheck.isOfAllocator(fault)) {
             return null;
         }

@@ -60,6 +60,9 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
+    /** See {@link SyncRoom#expansionLimit}. */
+    long expansionLimit();
+
     /** The {@code replica-priority} of this node. */
     long priority();
 

@@ -42,6 +42,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private volatile long toldOnDisk;
     private volatile boolean toldAlways;
     private long toldMaxMemory;
+    private long toldExpansionLimit;
     private long toldStallMs;
     private long toldPriority = ReplicaPriority.DEFAULT;
     private long toldOffset;
@@ -113,6 +114,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         if (priority != toldPriority) {
             toldPriority = priority;
             words = Stream.concat(Stream.of(words), Stream.of("PRIORITY", Long.toString(priority))).toArray(String[]::new);
+        }
+        long expansionLimit = owner.expansionLimit();
+        if (expansionLimit != toldExpansionLimit) {
+            toldExpansionLimit = expansionLimit;
+            words = Stream.concat(Stream.of(words), Stream.of("EXPANSION-LIMIT", Long.toString(expansionLimit))).toArray(String[]::new);
         }
         // release 0.4.0 finds this pair only at the end
         long maxMemory = owner.maxMemory();

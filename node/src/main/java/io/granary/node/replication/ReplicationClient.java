@@ -394,6 +394,11 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
+    public long expansionLimit() {
+        return replication.room().expansionLimit();
+    }
+
+    @Override
     public long priority() {
         return settings.priority();
     }

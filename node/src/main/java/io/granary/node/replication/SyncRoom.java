@@ -86,6 +86,12 @@ public final class SyncRoom implements ProblemSource {
         return condition.replica() && (syncing ? condition.loading() : limit > 0 && keyspace.usedMemory() - limit > limit / EXCESS_PARTS);
     }
 
+    /** How large the data may become when they expand; 0 unless they are compressed. */
+    long expansionLimit() {
+        long limit = settings.maxMemory() == 0 ? Long.MAX_VALUE : settings.maxMemory();
+        return keyspace.compression().isOn() ? Math.max(1, Math.min(limit, condition.budget().sizing().dataBytesMax())) : 0;
+    }
+
     /** Checks whether a full sync of data like the present ones would succeed. Never waits for the disk. */
     public void tick() {
         if (syncing || asksDisk) {

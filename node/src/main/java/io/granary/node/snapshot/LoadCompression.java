@@ -82,6 +82,7 @@ final class LoadCompression {
         if (!hasKeys && trainsFor(facts, services)) {
             sample = new BoundedSample<>(DictionaryTraining.SAMPLE_BYTES, random);
             adopt(new Compression.State(new byte[0], SlotSet.ALL));
+            shadow.markStatesAsLocal();
         }
         hasKeys = true;
         if (sample == null || !isCompressible(value)) {

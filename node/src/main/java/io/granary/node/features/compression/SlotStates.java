@@ -89,7 +89,7 @@ final class SlotStates {
                 : "the data would need " + HumanBytes.of(missing) + " more memory than this node has. Raise its limit, or delete keys";
     }
 
-    /** Why the plain data would not fit into the node or into a memory group, or null. */
+    /** Why the plain data would not fit into the node, a memory group or a connected replica, or null. */
     @Nullable String refusalToExpand() {
         long saved = keyspace.compression().savedBytes();
         for (GroupFigures group : services.memory().groups().figures()) {
@@ -98,7 +98,27 @@ final class SlotStates {
                 return "the memory group " + group.name() + " may need " + HumanBytes.of(plain) + " on this node. Raise its limit";
             }
         }
-        return refusalToGrow(saved);
+        String own = refusalToGrow(saved);
+        long plainBytes = keyspace.usedMemory() + saved;
+        return own != null || saved == 0 ? own : services.readers().tooSmallFor(plainBytes).map(replica -> "the data would take "
+                + HumanBytes.of(plainBytes) + ", which the replica " + replica + " cannot hold. Raise its limit, or delete keys")
+                .orElse(null);
+    }
+
+    /** Ends the compression that a replica has chosen for a load. Its primary knows nothing of it. Returns a reason against it, or null. */
+    @Nullable String turnOffLocally() {
+        String refusal = refusalToExpand();
+        if (refusal == null && !condition.scriptsBusy()) {
+            keyspace.lockAll();
+            try {
+                if (condition.replica() && keyspace.compression().isLocal()) {
+                    keyspace.compression().set(SlotSet.ALL, null);
+                }
+            } finally {
+                keyspace.unlockAll();
+            }
+        }
+        return refusal;
     }
 
     /** The most by which an entry can let the data grow. All locks are held. */

@@ -113,7 +113,11 @@ public final class ValueCompression implements NodeFeature {
         boolean on = enabled.value();
         boolean decides = (on || keyspace.compression().isOn()) && states.areOwn();
         states.announce(decides);
-        refusal = !decides ? null : on ? states.turnOn() : states.turnOff();
+        if (decides) {
+            refusal = on ? states.turnOn() : states.turnOff();
+        } else {
+            refusal = !on && keyspace.compression().isLocal() ? states.turnOffLocally() : null;
+        }
         trainer.tick(decides && on && refusal == null);
         recompression.tick();
     }
@@ -168,7 +172,8 @@ public final class ValueCompression implements NodeFeature {
             trainer.keep(entry.dictionary());
             ignored = null;
         } catch (CommandException unusable) {
-            if (!trusted) {
+            // A replica without the library could not hold what follows. The error ends its link, and it refuses the full sync.
+            if (!trusted || (Zstd.unavailable() != null && services.condition().replica() && !services.condition().loading())) {
                 throw unusable;
             }
             // Files and streams have plain values, so they stay readable.

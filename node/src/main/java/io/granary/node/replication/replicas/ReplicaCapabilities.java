@@ -39,6 +39,7 @@ final class ReplicaCapabilities {
     private volatile FeatureLevel level = FeatureLevel.BASE;
     private volatile int databases = 1;
     private volatile long maxMemory;
+    private volatile long expansionLimit;
     private volatile long diskStallMs;
     private volatile int priority = ReplicaPriority.DEFAULT;
     private volatile WriteQuorum.@Nullable Follower identity;
@@ -151,6 +152,15 @@ final class ReplicaCapabilities {
 
     void maxMemory(long bytes) {
         maxMemory = Math.max(0, bytes);
+    }
+
+    /** How much uncompressed data a replica with compressed data can hold; 0 if it has not told that. */
+    long expansionLimit() {
+        return expansionLimit;
+    }
+
+    void expansionLimit(long bytes) {
+        expansionLimit = bytes;
     }
 
     /** The {@code replica-priority} that the replica has told. Redis and Valkey tell none. */

@@ -296,6 +296,8 @@ public final class ReplicaCommands {
                 for (int i = argument + 1; i + 1 < call.argc(); i += 2) {
                     if (call.is(i, "MAXMEMORY")) {
                         link.terms().maxMemory(call.integerArg(i + 1));
+                    } else if (call.is(i, "EXPANSION-LIMIT")) {
+                        link.terms().expansionLimit(call.integerArg(i + 1));
                     } else if (call.is(i, "DISK-STALL")) {
                         link.terms().diskStallMs(call.integerArg(i + 1));
                     } else if (call.is(i, "PRIORITY")) {

@@ -11,4 +11,10 @@ public record StreamReaders(Replicas replicas) {
         return replicas.links().stream().filter(link -> !link.terms().snapshotOnly() && !link.terms().level().includes(level))
                 .map(ReplicaLink::name).findFirst();
     }
+
+    /** The name of a replica that cannot hold so much uncompressed data. */
+    public Optional<String> tooSmallFor(long plainBytes) {
+        return replicas.links().stream().filter(link -> link.terms().expansionLimit() > 0 && link.terms().expansionLimit() < plainBytes)
+                .map(ReplicaLink::name).findFirst();
+    }
 }

@@ -176,7 +176,7 @@ class ValueCompressionTest {
     }
 
     @Simulated
-    void aSmallerReplicaKeepsItsKeysAfterThePrimaryHasEndedCompression() throws InterruptedException {
+    void aSmallerReplicaVetoesTheEndOfCompressionAndKeepsItsKeysIfItComesAnyway() throws InterruptedException {
         int keys = 12_000;
         try (TestNode node = TestNode.start("--repl-diskless-sync-delay", "0", "--compression", "yes"); Connection client = node.connect();
                 TestNode other = TestNode.start("--replicaof", "127.0.0.1", "" + node.port(), "--memory-limit", "9mb",
@@ -190,7 +190,13 @@ class ValueCompressionTest {
 
             assertThat(replica.cli("CONFIG", "SET", "memory-limit", "0", "compression", "no")).isEqualTo("OK");
             replica.configure("memory-limit", "9mb");
+            Thread.sleep(2000);
+            assertThat(client.cli("CONFIG", "SET", "compression", "no")).contains("the replica 127.0.0.1:" + other.port() + " cannot hold");
+            replica.configure("memory-limit", "0");
+            Thread.sleep(2000);
             client.configure("compression", "no");
+            client.ask("COMPRESSION", "SLOTS", "0", "OFF");
+            replica.configure("memory-limit", "9mb");
             Thread.sleep(4000);
             assertThat(figure(replica, "pending_slots")).isEqualTo(1);
 
