@@ -110,6 +110,13 @@ public final class DumpCommands {
 
     /** Checks everything in the order of Redis before it changes an existing key. */
     private void restore(SlotCall call) {
+        if (RestoredPart.isIn(call.request())) {
+            try (RdbValue part = value(call)) {
+                RestoredPart.append(call, part);
+            }
+            call.reply().ok();
+            return;
+        }
         RestoreOptions options = RestoreOptions.of(call, PAYLOAD + 1);
         // With REPLACE, an old key is deleted whether it has expired or not.
         long previous = options.replace() ? call.find(call.store(), KEY) : call.lookupWrite(KEY);
@@ -117,10 +124,6 @@ public final class DumpCommands {
             throw Errors.BUSY_KEY;
         }
         long expiryMs = expiryMs(call, options);
-        Request request = call.request();
-        if (!DumpPayload.isIntact(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD))) {
-            throw Errors.err("DUMP payload version or checksum are wrong");
-        }
         try (RdbValue value = value(call)) {
             if (!value.isInParts()) {
                 requireOfReplicas(call, value.type(), Encoding.ofKind(kind(call, value)));
@@ -152,6 +155,9 @@ public final class DumpCommands {
 
     private static RdbValue value(SlotCall call) {
         Request request = call.request();
+        if (!DumpPayload.isIntact(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD))) {
+            throw Errors.err("DUMP payload version or checksum are wrong");
+        }
         try {
             return DumpPayload.read(request.bytes(), request.offset(PAYLOAD), request.length(PAYLOAD),
                     call.settings().stringBytesMax());
@@ -175,7 +181,7 @@ public final class DumpCommands {
         call.require(DataTypes.KINDS.of(type).since(encoding));
     }
 
-    private static void remove(SlotCall call, long previous) {
+    static void remove(SlotCall call, long previous) {
         if (previous != SlotStore.NONE) {
             call.store().remove(previous, call.hash(KEY));
             call.changed(KEY, "del");

@@ -267,7 +267,11 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
 
     @Override
     public Frame run(byte[]... arguments) {
-        Request request = InternalRequests.of(arguments);
+        return run(InternalRequests.of(arguments));
+    }
+
+    /** Runs a request of a command that is not {@link #missing}, and returns its reply. */
+    public Frame run(Request request) {
         Command<NodeCall> command = Objects.requireNonNull(services.table().find(request));
         unit.set(request, command, slot, Unit.hash(services.keyspace(), command, request));
         locked.runAgain(unit, command.body(), nowMs);

@@ -3,6 +3,7 @@ package io.granary.persistence.aof;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.SnapshotWriter;
 import io.granary.persistence.rdb.DumpPayload;
+import io.granary.persistence.rdb.RestoreParts;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.Encoding;
@@ -60,6 +61,9 @@ public final class CommandWriter implements SnapshotWriter {
 
     /** The parts of a value whose type has no command for adding parts. */
     private final List<NativeBytes> parts = new ArrayList<>();
+    private boolean compressed;
+    /** Writes the present value, if it is a stream that may not fit into memory uncompressed. */
+    private @Nullable RestoreParts longStream;
 
     public CommandWriter(WritableByteChannel channel) {
         this.channel = channel;
@@ -75,6 +79,7 @@ public final class CommandWriter implements SnapshotWriter {
             checked = writer;
             ofLog = point.database();
         }
+        compressed = !origin.compression().isEmpty();
         for (Compression.State state : origin.compression()) {
             requests.request(5).argument("COMPRESSION").argument("SLOTS").argument(state.slots().toString())
                     .argument("DICTIONARY").argument(state.dictionary());
@@ -280,6 +285,13 @@ public final class CommandWriter implements SnapshotWriter {
         large = type;
         largeHead = value;
         largeExpiryMs = expiryMs;
+        if (compressed && type == ValueType.STREAM && value.bytes() + value.savedBytes() > RestoreParts.WHOLE_BYTES_MAX) {
+            longStream = new RestoreParts(key.toArray(), type, request -> {
+                requests.request(request.size());
+                request.forEach(word -> requests.argument(word, 0, word.byteSize()));
+                next();
+            });
+        }
     }
 
     @Override
@@ -293,6 +305,10 @@ public final class CommandWriter implements SnapshotWriter {
             elements(type, listpack, 0, type == ValueType.HASH || (type == ValueType.SET && head != null && head.expiring() > 0));
             return;
         }
+        if (longStream != null) {
+            longStream.add(listpack);
+            return;
+        }
         NativeBytes part = new NativeBytes();
         part.append(listpack, 0, Listpack.bytes(listpack, 0));
         parts.add(part);
@@ -300,13 +316,15 @@ public final class CommandWriter implements SnapshotWriter {
 
     @Override
     public void endLargeValue() throws IOException {
-        if (!parts.isEmpty()) {
+        if (longStream != null) {
+            longStream.flush();
+        } else if (!parts.isEmpty()) {
             try (Arena arena = Arena.ofConfined()) {
                 restore(DumpPayload.of(DumpPayload.Receiver.USUAL, Objects.requireNonNull(large), Objects.requireNonNull(largeHead),
                         parts::forEach, false, arena));
             }
-            forgetParts();
         }
+        forgetParts();
         large = null;
         expires(largeExpiryMs);
         next();
@@ -315,6 +333,10 @@ public final class CommandWriter implements SnapshotWriter {
     private void forgetParts() {
         parts.forEach(NativeBytes::close);
         parts.clear();
+        if (longStream != null) {
+            longStream.close();
+            longStream = null;
+        }
     }
 
     @Override

@@ -153,8 +153,21 @@ public final class DumpPayload {
      * @throws RdbException if the payload contains no value, or one that this version cannot read
      */
     public static RdbValue read(MemorySegment bytes, long offset, long length, long stringBytesMax) throws RdbException {
-        RdbDialect dialect = RdbDialect.ofVersion(version(bytes, offset, length));
+        return read(bytes, offset, length, stringBytesMax, new RdbValue());
+    }
+
+    /** As {@link #read(MemorySegment, long, long, long)}, for any payload. A large stream is read in parts too. */
+    public static RdbValue readInParts(MemorySegment payload) throws RdbException {
+        if (!isIntact(payload, 0, payload.byteSize())) {
+            throw new RdbException("the checksum of the payload is wrong", 0);
+        }
         RdbValue value = new RdbValue();
+        value.readStreamsInParts();
+        return read(payload, 0, payload.byteSize(), Integer.MAX_VALUE, value);
+    }
+
+    private static RdbValue read(MemorySegment bytes, long offset, long length, long stringBytesMax, RdbValue value) throws RdbException {
+        RdbDialect dialect = RdbDialect.ofVersion(version(bytes, offset, length));
         RdbInput in = new RdbInput(bytes, offset, length - FOOTER_BYTES, stringBytesMax);
         value.own(in);
         try {

@@ -123,20 +123,29 @@ public final class RdbValue implements AutoCloseable {
 
     /** Combines all parts of a value, for receivers that need the whole value. */
     public void gather() throws IOException {
+        gather(Long.MAX_VALUE);
+    }
+
+    /** Combines the first parts, until they exceed a length. Returns whether they are the whole value. */
+    boolean gather(long bytesMax) throws IOException {
         if (entries == null || in == null) {
-            return;
+            return true;
         }
         try (NativeBytes all = new NativeBytes()) {
             ListpackBuilder builder = new ListpackBuilder(all);
             do {
                 builder.addAll(bytes.segment());
-            } while (nextPart());
+            } while (all.length() <= bytesMax && nextPart());
             builder.end();
             bytes.clear();
             bytes.append(all.segment(), 0, all.length());
         }
+        if (hasNextPart()) {
+            return false;
+        }
         form = format.whole(rdbType, in, bytes);
         entries = null;
+        return true;
     }
 
     public ValueType type() {

@@ -66,7 +66,7 @@ final class StreamFormat implements ValueFormat {
         end(rdbType, out);
     }
 
-    private static boolean isNode(MemorySegment sections, long at) {
+    static boolean isNode(MemorySegment sections, long at) {
         return !Listpack.isEnd(sections, at) && StreamSection.of(Listpack.integer(sections, at)) == StreamSection.NODE;
     }
 

@@ -164,6 +164,19 @@ public final class StreamKind implements ValueKind {
         return record;
     }
 
+    /**
+     * Makes a stream usable after parts were {@linkplain #add added}.
+     *
+     * @throws io.granary.slots.command.CommandException if they have left a pending entry without a consumer
+     */
+    public static void complete(SlotStore store, long record) {
+        StreamValue stream = new StreamValue(store, record, store.newTrees());
+        SectionReader.requireConsumers(stream);
+        if (new IdempotentIds(stream).arePresent()) {
+            store.encoding(record, Encoding.STREAM_IDEMPOTENT.code);
+        }
+    }
+
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
         new SectionEffects(effects, store, record).repeat(bytes, listpack);

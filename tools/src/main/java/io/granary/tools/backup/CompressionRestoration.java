@@ -13,7 +13,6 @@ import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.OptionalDouble;
 
 /** Gives a cluster the setting {@code compression} and the dictionaries of a backup before its keys, which may not fit otherwise. */
 final class CompressionRestoration {
@@ -45,14 +44,16 @@ final class CompressionRestoration {
         }
     }
 
-    /** The share of their uncompressed size that all keys of a backup take at least; empty if it is unknown. */
-    OptionalDouble certainShare(List<Backup.Part> parts) throws IOException {
-        double share = cluster.primaries().stream().allMatch(primary -> memory.compresses(primary.address())) ? 1 : 0;
-        for (int i = 0; i < parts.size() && share > 0; i++) {
-            Path file = parts.get(i).file();
-            share = Math.min(share, (double) size(file, RdbOrigin.STORED_MEMORY) / Math.max(1, size(file, "used-mem")));
+    /** The share of their uncompressed size that the keys of a backup take at least with its own dictionaries; 1 without any. */
+    static double certainShare(List<Backup.Part> parts) throws IOException {
+        double share = 1;
+        for (Backup.Part part : parts) {
+            long storedBytes = size(part.file(), RdbOrigin.STORED_MEMORY);
+            if (storedBytes > 0) {
+                share = Math.min(share, CERTAIN_OF_STORED * storedBytes / Math.max(1, size(part.file(), "used-mem")));
+            }
         }
-        return share > 0 ? OptionalDouble.of(share * CERTAIN_OF_STORED) : OptionalDouble.empty();
+        return share;
     }
 
     private static long size(Path file, String field) throws IOException {

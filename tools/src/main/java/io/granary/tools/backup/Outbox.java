@@ -4,6 +4,7 @@ import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbValue;
+import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.command.CollectionLimits;
@@ -57,6 +58,8 @@ final class Outbox implements AutoCloseable {
     /** Memory for the payloads until they are sent. It is outside of the Java heap, which is too small for large payloads. */
     private Arena payloads = Arena.ofConfined();
     private long bytes;
+    /** The keys that the node has taken since the last batch. */
+    private int taken;
     /** 0 if it is not known yet. */
     private long bulkBytesMax;
 
@@ -76,6 +79,18 @@ final class Outbox implements AutoCloseable {
         if (values.isEmpty()) {
             refused.clear();
         }
+        if (memory.compresses(address) && RestoreParts.suits(entry.value())) {
+            count(key, new PartSender(connection, address, database, memory, checksMemory())
+                    .send(key, entry.value(), entry.expiryMs(), present == PresentKeys.REPLACED));
+        } else {
+            addWhole(key, entry);
+        }
+        if (entry.isBlessed() && !refused.contains(ByteBuffer.wrap(key))) {
+            notes.add(new Note(key, new Object[] {"BLESS", "SET", key, "NO-EVICT"}));
+        }
+    }
+
+    private void addWhole(byte[] key, RdbEntry entry) throws IOException {
         MemorySegment payload = payload(key, entry.value());
         bytes += key.length + payload.byteSize();
         if (payload.byteSize() > LARGE_BYTES && payload.byteSize() > bulkBytesMax()) {
@@ -84,10 +99,7 @@ final class Outbox implements AutoCloseable {
             return;
         }
         values.add(restore(key, payload, entry));
-        sizes.add(KeyCensus.bytes(key, entry));
-        if (entry.isBlessed()) {
-            notes.add(new Note(key, new Object[] {"BLESS", "SET", key, "NO-EVICT"}));
-        }
+        sizes.add(KeyCensus.bytes(key, entry.value().bytes().length()));
     }
 
     /** Adds the limit of a collection that was added before. */
@@ -145,17 +157,9 @@ final class Outbox implements AutoCloseable {
      * @throws IOException if the node refuses a key for a reason that may apply to the others, too
      */
     int send() throws IOException {
-        // an empty node can evict only keys that the files still have. So it may become as full as the cache that was saved
-        List<Frame> replies = memory.appliesTo(address) && memory.hadKeys(address) ? sendAsRoomAllows() : connection.callAll(values);
-        int taken = 0;
+        List<Frame> replies = checksMemory() ? sendAsRoomAllows() : connection.callAll(values);
         for (int i = 0; i < replies.size(); i++) {
-            byte[] key = (byte[]) values.get(i)[1];
-            if (replies.get(i) instanceof ErrorFrame error && !isKept(key, error)) {
-                refusals.value(key, error.message());
-                refused.add(ByteBuffer.wrap(key));
-            } else {
-                taken++;
-            }
+            count((byte[]) values.get(i)[1], replies.get(i));
         }
         values.clear();
         sizes.clear();
@@ -163,7 +167,23 @@ final class Outbox implements AutoCloseable {
         payloads = Arena.ofConfined();
         bytes = 0;
         sendNotes();
-        return taken;
+        int keys = taken;
+        taken = 0;
+        return keys;
+    }
+
+    /** An empty node can evict only keys that the files still have. So it may become as full as the cache that was saved. */
+    private boolean checksMemory() {
+        return memory.appliesTo(address) && memory.hadKeys(address);
+    }
+
+    private void count(byte[] key, Frame reply) throws IOException {
+        if (reply instanceof ErrorFrame error && !isKept(key, error)) {
+            refusals.value(key, error.message());
+            refused.add(ByteBuffer.wrap(key));
+        } else {
+            taken++;
+        }
     }
 
     private List<Frame> sendAsRoomAllows() throws IOException {

@@ -20,7 +20,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -76,16 +75,13 @@ public final class Restoration {
         compression.plan(shared, present == PresentKeys.REPLACED);
         if (memory.applies()) {
             Demand demand = memory.newDemand();
-            KeyCensus census = new KeyCensus(owners, demand);
+            KeyCensus census = new KeyCensus(owners, demand, memory.anyCompresses());
             for (Backup.Part part : parts) {
                 read(part.file(), reader -> census.add(reader, choice.within(part.slots())));
             }
-            OptionalDouble share = choice.includesSharedState() ? compression.certainShare(parts) : OptionalDouble.empty();
-            if (share.isPresent()) {
-                memory.requireRoom(demand, census.certainShare() * share.getAsDouble(), present != PresentKeys.REFUSED);
-            } else {
-                memory.requireRoomUnlessCompressed(demand, census.certainShare(), present != PresentKeys.REFUSED);
-            }
+            memory.requireRoom(demand, census.certainShare(),
+                    () -> Math.min(census.compressedShare(), census.certainShare() * CompressionRestoration.certainShare(parts)),
+                    present != PresentKeys.REFUSED);
         }
         // a dictionary also contains pieces of the keys that are not chosen
         compression.run(choice.includesSharedState() ? parts : List.of());
@@ -142,7 +138,7 @@ public final class Restoration {
     private static void read(Path file, Reading reading) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
                 RdbReader reader = new RdbReader(channel, channel.size(), true, Integer.MAX_VALUE)) {
-            reading.with(reader);
+            reading.with(reader.streamsInParts());
         } catch (RdbException refused) {
             throw new IOException(file.getFileName() + ": " + refused.getMessage(), refused);
         }

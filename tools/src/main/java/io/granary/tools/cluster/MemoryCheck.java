@@ -134,6 +134,10 @@ public final class MemoryCheck {
         compressing.addAll(limits.keySet());
     }
 
+    public boolean anyCompresses() {
+        return !compressing.isEmpty();
+    }
+
     public boolean compresses(Address target) {
         return compressing.contains(target);
     }
@@ -171,9 +175,17 @@ public final class MemoryCheck {
         requireRoom(all, limit -> roomBytes(limit, mayBePresent) / certain);
     }
 
-    /** As {@link #requireRoom}, for uncompressed sizes. No share of them is certain at a target that compresses. */
-    public void requireRoomUnlessCompressed(Demand all, double certain, boolean mayBePresent) throws IOException {
-        requireRoom(all, limit -> compresses(limit.node()) ? Double.MAX_VALUE : roomBytes(limit, mayBePresent) / certain);
+    /** Estimates the share of their uncompressed size that keys take at least at a target that compresses. This takes seconds. */
+    public interface CompressedShare {
+        double estimate() throws IOException;
+    }
+
+    /** As the other method, for uncompressed sizes. It asks for the estimate only if the keys do not fit without compression. */
+    public void requireRoom(Demand all, double certain, CompressedShare compressed, boolean mayBePresent) throws IOException {
+        boolean needed = compressing.stream().filter(this::appliesTo).flatMap(target -> before(target).stream())
+                .anyMatch(limit -> limit.limitBytes() > 0 && all.bytesFor(limit) * certain > roomBytes(limit, mayBePresent));
+        double share = needed ? Math.min(certain, compressed.estimate()) : certain;
+        requireRoom(all, limit -> roomBytes(limit, mayBePresent) / (compresses(limit.node()) ? share : certain));
     }
 
     private static long roomBytes(MemoryLimit limit, boolean mayBePresent) {

@@ -45,6 +45,8 @@ public final class MemoryForecast {
     private static final int KEY_BYTES = 16;
     /** A node trains no dictionary for less. */
     private static final long TRAINED_BYTES_MIN = 4 << 20;
+    /** Allows for the error of the sample, and for a better dictionary. */
+    private static final double CERTAIN_SHARE = 0.75;
     /** Any of their parts make a valid value. */
     private static final Set<ValueType> DIVISIBLE =
             Set.of(ValueType.HASH, ValueType.LIST, ValueType.SET, ValueType.SORTED_SET, ValueType.STREAM);
@@ -72,24 +74,38 @@ public final class MemoryForecast {
     private long keys;
 
     /** Takes the value of an entry, or the part that was read last. */
-    void add(RdbEntry entry, boolean first) {
-        RdbValue value = entry.value();
-        long weight = value.bytes().length() + (first ? entry.key().length() + KEY_BYTES : 0);
+    public void add(RdbEntry entry, boolean first) {
+        add((int) entry.key().length(), entry.expiryMs(), entry.value(), first);
+    }
+
+    /** As the other method, for a value from a payload. */
+    public void add(int keyLength, long expiryMs, RdbValue value, boolean first) {
+        long weight = value.bytes().length() + (first ? keyLength + KEY_BYTES : 0);
         Stratum stratum = new Stratum(value.type(), value.isInParts() ? Stratum.PARTS : Long.numberOfLeadingZeros(weight));
         keys += first ? 1 : 0;
         weights.merge(stratum, weight, Long::sum);
         // the last part of a stream refers to all its entries
         boolean storable = !value.isInParts()
                 || (DIVISIBLE.contains(value.type()) && (value.type() != ValueType.STREAM || value.hasNextPart()));
-        long bytes = entry.key().length() + value.bytes().length();
+        long bytes = keyLength + value.bytes().length();
         if (storable && bytes <= PIECE_BYTES_MAX) {
-            sample.offer(bytes, () -> new Piece(new Key(keys, (int) entry.key().length(), entry.expiryMs(), value.form(), stratum),
+            sample.offer(bytes, () -> new Piece(new Key(keys, keyLength, expiryMs, value.form(), stratum),
                     MemorySegment.ofArray(value.bytes().toArray()), weight));
         }
     }
 
     /** Call this after the whole file was read. */
     public Sizes estimate() {
+        return estimate(false);
+    }
+
+    /** A size that the keys are very unlikely to undercut, also as a sample of more data; 0 without the compression library. */
+    public long leastCompressedBytes() {
+        return (long) (CERTAIN_SHARE * estimate(true).compressedBytes().orElse(0));
+    }
+
+    /** @param ofMoreData whether other keys justify a dictionary, and pay for it */
+    private Sizes estimate(boolean ofMoreData) {
         NativeMemory memory = NativeMemory.reserve(32 * SAMPLE_BYTES, MemoryOptions.SMALL_PAGES);
         try (Keyspace keyspace = new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), 1, false, 1)) {
             List<Stored> stored = store(keyspace);
@@ -99,12 +115,13 @@ public final class MemoryForecast {
             }
             Compression compression = keyspace.compression();
             compression.codecs(new Zstd()::codec);
-            compression.set(0, plainBytes < TRAINED_BYTES_MIN ? new byte[0]
+            compression.set(0, plainBytes < TRAINED_BYTES_MIN && !ofMoreData ? new byte[0]
                     : DictionaryTraining.train(compression.sample(random, DictionaryTraining.SAMPLE_BYTES), random));
             while (compression.walk()) {
                 // each step compresses some values
             }
-            return new Sizes(plainBytes, OptionalLong.of(extrapolate(stored, keyspace.store(0, 0)) + compression.dictionaryBytes()));
+            long dictionaryBytes = ofMoreData ? 0 : compression.dictionaryBytes();
+            return new Sizes(plainBytes, OptionalLong.of(extrapolate(stored, keyspace.store(0, 0)) + dictionaryBytes));
         }
     }
 

@@ -54,8 +54,17 @@ public record MemoryEstimate(long dataBytes, OptionalLong freeBytes) {
         if (atRisk || standby) {
             memory.requireRoom(demand, certain, false);
         } else {
-            memory.requireRoomUnlessCompressed(demand, certain, false);
+            double plainBytes = bytes;
+            memory.requireRoom(demand, certain, () -> leastCompressedBytes(upstream) / plainBytes, false);
         }
+    }
+
+    private static double leastCompressedBytes(Upstream upstream) throws IOException {
+        double bytes = 0;
+        for (UpstreamPrimary primary : upstream.primaries()) {
+            bytes += DataSample.leastCompressedBytes(primary.connection(), primary.info());
+        }
+        return bytes;
     }
 
     public boolean isEnough() {

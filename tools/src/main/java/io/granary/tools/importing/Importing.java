@@ -1,10 +1,14 @@
 package io.granary.tools.importing;
 
 import io.granary.node.commands.PayloadDigest;
+import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.RdbException;
+import io.granary.persistence.rdb.RdbValue;
+import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.tools.backup.PartSender;
 import io.granary.tools.backup.Refusals;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -21,6 +25,8 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.UncopiedState;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -45,6 +51,8 @@ public final class Importing implements AutoCloseable {
     private static final long RETRY_MS = 100;
     /** How many values are requested at once. The server holds up to twice as many until they are read. */
     private static final int REQUESTED = 8;
+    /** A payload is compressed with LZF, so a longer one may contain a value that has to travel in parts. */
+    private static final int SHORT_PAYLOAD_BYTES = 32 << 10;
     private static final String BUSY = "BUSYKEY";
     /** The errors of a node that does not own the slot of a key now. */
     private static final Set<String> MOVING = Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN");
@@ -98,7 +106,9 @@ public final class Importing implements AutoCloseable {
         if (memory.applies() && size() > 0) {
             Demand demand = memory.newDemand();
             demand.spread(target.survey(), style.standaloneServer + 1, MemoryLimit.plainDataBytes(info()));
-            memory.requireRoomUnlessCompressed(demand, DataSample.certainShare(source.connection(), info()), style.copy || style.replace);
+            memory.requireRoom(demand, DataSample.certainShare(source.connection(), info()),
+                    () -> DataSample.leastCompressedBytes(source.connection(), info()) / MemoryLimit.plainDataBytes(info()),
+                    style.copy || style.replace);
         }
     }
 
@@ -207,8 +217,18 @@ public final class Importing implements AutoCloseable {
      */
     private int fitting(List<byte[]> keys, int database) throws IOException {
         Target.Place place = target.place(keys.getFirst(), database);
-        return memory.appliesTo(place.node())
-                ? memory.fitting(keys, source.sizes(keys), database, place.node(), target.line(place).connection()) : keys.size();
+        if (!memory.appliesTo(place.node())) {
+            return keys.size();
+        }
+        List<Long> sizes = new ArrayList<>(source.sizes(keys));
+        for (int i = 0; i < keys.size() && memory.compresses(place.node()); i++) {
+            if (sizes.get(i) > RestoreParts.WHOLE_BYTES_MAX && source.connection().text("TYPE", keys.get(i)).matches("list|stream")) {
+                // Each part gets its own check. The keys after it have to see how much memory it has left.
+                sizes.set(i, (long) SHORT_PAYLOAD_BYTES);
+                return memory.fitting(keys.subList(0, i + 1), sizes, database, place.node(), target.line(place).connection());
+            }
+        }
+        return memory.fitting(keys, sizes, database, place.node(), target.line(place).connection());
     }
 
     private void sendFitting(List<byte[]> keys, int database) throws IOException {
@@ -255,6 +275,9 @@ public final class Importing implements AutoCloseable {
         private final List<byte[]> left = new ArrayList<>();
         /** Whether some of them belong to another node now. */
         private boolean moved;
+        /** For the values that were sent, except the last {@link #unanswered} ones. */
+        private final List<Frame> replies = new ArrayList<>();
+        private int unanswered;
 
         /** @param placed keys that an earlier batch has sent, although the server still has them */
         Batch(List<byte[]> keys, int database, Set<byte[]> placed) {
@@ -266,6 +289,7 @@ public final class Importing implements AutoCloseable {
         /** Sends the keys, or sends them again. */
         void send() throws IOException {
             left.clear();
+            replies.clear();
             moved = false;
             Target.Place place = target.place(keys.getFirst(), database);
             Target.Line line = target.line(place);
@@ -280,9 +304,9 @@ public final class Importing implements AutoCloseable {
                     source.payloads().request(keys.subList(requested, more));
                     requested = more;
                 }
-                (pass(keys.get(i), lifetimes.get(i), line) ? sent : gone).add(keys.get(i));
+                (pass(keys.get(i), lifetimes.get(i), place) ? sent : gone).add(keys.get(i));
             }
-            List<Frame> replies = line.connection().answers(sent.size());
+            readReplies(line);
             List<byte[]> arrived = new ArrayList<>();
             List<byte[]> present = new ArrayList<>();
             for (int i = 0; i < replies.size(); i++) {
@@ -329,18 +353,54 @@ public final class Importing implements AutoCloseable {
         }
 
         /** Passes on a value. Returns false if the key is gone, or its value is too long. */
-        private boolean pass(byte[] key, Source.Lifetime lifetime, Target.Line line) throws IOException {
+        private boolean pass(byte[] key, Source.Lifetime lifetime, Target.Place place) throws IOException {
             long length = source.payloads().next();
             if (length == Payloads.NONE) {
                 return false;
             }
-            if (length > line.bulkBytesMax()) {
+            Target.Line line = target.line(place);
+            if (length > SHORT_PAYLOAD_BYTES && memory.compresses(place.node())) {
+                try (NativeBytes bytes = new NativeBytes()) {
+                    source.payloads().copy(length, Channels.newOutputStream(bytes.asChannel()));
+                    MemorySegment payload = bytes.segment().asSlice(0, length);
+                    return passInParts(key, lifetime, payload, place) || passWhole(key, lifetime, payload, length, line);
+                }
+            }
+            boolean passed = passWhole(key, lifetime, new Payload(length), length, line);
+            if (!passed) {
                 source.payloads().copy(length, OutputStream.nullOutputStream());
+            }
+            return passed;
+        }
+
+        /** Returns false unless the value is a long list or stream. */
+        private boolean passInParts(byte[] key, Source.Lifetime lifetime, MemorySegment payload, Target.Place place) throws IOException {
+            try (RdbValue value = DumpPayload.readInParts(payload)) {
+                if (!RestoreParts.suits(value)) {
+                    return false;
+                }
+                Target.Line line = target.line(place);
+                readReplies(line);
+                replies.add(new PartSender(line.connection(), place.node(), database, memory, memory.appliesTo(place.node()))
+                        .send(key, value, lifetime.isLimited() ? line.expiryMs(lifetime) : -1, style.replace || placed.contains(key)));
+                return true;
+            } catch (RdbException _) {
+                // the node gives the reason
+                return false;
+            }
+        }
+
+        private void readReplies(Target.Line line) throws IOException {
+            replies.addAll(line.connection().answers(unanswered));
+            unanswered = 0;
+        }
+
+        private boolean passWhole(byte[] key, Source.Lifetime lifetime, Object payload, long length, Target.Line line) throws IOException {
+            if (length > line.bulkBytesMax()) {
                 refusals.add(key, "its value is longer than proto-max-bulk-len; raise it, and repeat the command");
                 return false;
             }
-            List<Object> words = new ArrayList<>(List.of("RESTORE", key, lifetime.isLimited() ? line.expiryMs(lifetime) : 0,
-                    new Payload(length)));
+            List<Object> words = new ArrayList<>(List.of("RESTORE", key, lifetime.isLimited() ? line.expiryMs(lifetime) : 0, payload));
             if (lifetime.isLimited()) {
                 words.add("ABSTTL");
             }
@@ -348,6 +408,7 @@ public final class Importing implements AutoCloseable {
                 words.add("REPLACE");
             }
             line.connection().queue(words.toArray());
+            unanswered++;
             return true;
         }
 

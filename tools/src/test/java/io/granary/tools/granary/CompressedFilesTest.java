@@ -82,9 +82,33 @@ class CompressedFilesTest {
                 assertThat(storedBytes(client)).isLessThan(MAXMEMORY);
             }
             try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--compression", "yes", "--maxmemory", Long.toString(MAXMEMORY))) {
+                OneCall.tell(cluster.node(0), "CONFIG", "SET", "maxmemory", "1500kb");
+                assertThat(Run.expecting(1, "import", cluster.node(0).address(), "--from", redis.address()).err())
+                        .contains("nothing was changed");
+                OneCall.tell(cluster.node(0), "CONFIG", "SET", "maxmemory", Long.toString(MAXMEMORY));
                 Run.expecting(0, "import", cluster.node(0).address(), "--from", redis.address());
                 assertThat(OneCall.tell(cluster.node(0), "DBSIZE")).isEqualTo(Integer.toString(VALUES));
             }
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void anImportSendsAQueueThatFitsOnlyCompressedInParts() throws IOException {
+        try (RedisServer redis = RedisServer.start();
+                EmbeddedCluster cluster = EmbeddedCluster.start(1, "--compression", "yes", "--maxmemory", "2mb",
+                        "--enable-debug-command", "yes");
+                Connection client = Connection.to(cluster.node(0).port())) {
+            write(redis.connection(), 2400, i -> "RPUSH queue " + SESSIONS.value(i));
+            write(redis.connection(), 1000, i -> "XADD stream * job " + SESSIONS.value(i));
+            write(redis.connection(), BATCH, i -> "HSET hash " + i + " " + SESSIONS.value(i));
+            redis.ask("MSET", "a", "1", "b", "2", "c", "3");
+            redis.ask("EXPIRE", "queue", "1000");
+            String digest = digest(redis.connection());
+            client.ask("COMPRESSION", "SLOTS", "0-16383", "DICTIONARY", SESSIONS.value(-1));
+            client.configure("proto-max-bulk-len", "1mb");
+            Run.expecting(0, "import", cluster.node(0).address(), "--from", redis.address());
+            assertThat(digest(client)).isEqualTo(digest);
         }
     }
 
@@ -102,6 +126,8 @@ class CompressedFilesTest {
                 await().until(() -> storedBytes(client) < MAXMEMORY);
                 requireRefusalOfNoise(client);
                 assertThat(digest(client)).isEqualTo(digest);
+                assertThat(client.cli("CONFIG", "SET", "memory-limit", "0", "maxmemory", "0", "compression", "no")).isEqualTo("OK");
+                await().until(() -> memory(client, "compression_dictionaries") == 0);
             }
         }
     }
@@ -155,6 +181,11 @@ class CompressedFilesTest {
                 other.ask("REPLICAOF", "127.0.0.1", Integer.toString(node.port()));
                 await().untilAsserted(() -> assertThat(other.connection().cli("PROBLEMS")).contains("needs the native library"));
                 assertThat(digest(other.connection())).isEqualTo(digest(client));
+
+                client.configure("compression", "no");
+                await().until(() -> other.connection().cli("INFO", "replication").contains("master_link_status:up"));
+                client.configure("compression", "yes");
+                await().until(() -> other.connection().cli("INFO", "replication").contains("master_link_status:down"));
             }
         }
     }
@@ -182,7 +213,7 @@ class CompressedFilesTest {
             String any = cluster.node(0).address();
             client.configure("compression", "yes");
             await().ignoreExceptions().until(() -> appendedText().contains("COMPRESSION"));
-            assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}").err())
+            assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--same-version").err())
                     .contains("Name the installed version with --to-version");
             assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.5.0").err())
                     .contains("CONFIG SET compression no");
@@ -208,6 +239,7 @@ class CompressedFilesTest {
 
     @Test
     @Tag("system")
+    @Tag("seeded")
     void theEstimateForMixedDataIsWithin15Percent() throws IOException {
         List<IntFunction<String>> kinds = kinds();
         requireEstimate(Tier.size(30_000, 300_000), i -> kinds.get(i % kinds.size()).apply(i));

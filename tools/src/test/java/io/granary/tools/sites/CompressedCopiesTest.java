@@ -8,9 +8,11 @@ import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.InfoText;
+import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.trial.WebSessions;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
 /** Each copy of a node whose data fit only with its dictionary has the same values, and takes the same memory within 2%. */
@@ -35,6 +37,9 @@ class CompressedCopiesTest extends TwoSites {
         settle();
         configure(eu, "maxmemory", MAXMEMORY);
         configure(us, "maxmemory", MAXMEMORY);
+        // the list and the stream must not arrive as one request
+        configure(eu, "proto-max-bulk-len", MB);
+        configure(us, "proto-max-bulk-len", MB);
     }
 
     private static void configure(Site site, String name, Object value) {
@@ -54,6 +59,7 @@ class CompressedCopiesTest extends TwoSites {
                 };
                 assertThat(reply).isNotInstanceOf(Frame.ErrorFrame.class);
             }
+            client.ask("EXPIRE", "{b}list", "100000");
         }
     }
 
@@ -192,6 +198,54 @@ class CompressedCopiesTest extends TwoSites {
     }
 
     @Simulated
+    @Tag("soak")
+    void aFullStandbyIsRefilledAndFindsTheEndOfCompressionInASnapshot() {
+        fill(new Shape(1, 0), new Shape(1, 0));
+        granary("follow", eu.address(), us.address(), "--standby");
+        requireCopy(us, us.owner(SLOT));
+        line.delayMs(1);
+        // the old and the new list do not fit side by side
+        eu.ask("EVAL", "for i = 0, 1200 do redis.call('DEL', '{b}' .. i) end redis.call('DEL', KEYS[1])", 1, "{b}stream");
+        eu.ask("EVAL", "for i = 1, 1500 do redis.call('RPUSH', KEYS[1], redis.call('LINDEX', KEYS[1], i)) end", 1, "{b}list");
+        contents = eu.contents();
+        soon(() -> assertThat(us.contents()).isEqualTo(contents));
+        configure(us, "maxmemory", MemoryLimit.dataBytes(memory(us, us.owner(SLOT))));
+        configure(eu, "maxmemory", 0);
+        refillAfter("LTRIM", "{b}list", "1", "1700");
+        soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
+
+        configure(us, "maxmemory", 0);
+        configure(eu, "proto-max-bulk-len", 64 * MB);
+        refillAfter("CONFIG", "SET", "compression", "no");
+        soon(() -> assertThat(us.sum("memory", SAVED) + us.sum("memory", "compression_slots")).isZero());
+    }
+
+    /** The standby misses the request. */
+    private void refillAfter(Object... request) {
+        long syncs = eu.sum("stats", "sync_full");
+        line.cut();
+        line.reset();
+        assertThat(eu.ask(eu.owner(SLOT), request)).isEqualTo("OK");
+        soon(() -> assertThat(eu.sum("memory", "compression_slots") > 0).isEqualTo(eu.sum("memory", "compression_enabled") > 0));
+        IntStream.range(0, 10).forEach(_ -> eu.ask("SET", "filler", "x".repeat(100_000)));
+        eu.ask("DEL", "filler");
+        line.heal();
+        soon(() -> assertThat(eu.sum("stats", "sync_full")).isGreaterThan(syncs));
+    }
+
+    @Simulated
+    @Tag("soak")
+    void anUndoSendsLongValuesToTheNewOwnerOfTheirSlot() {
+        fill(new Shape(2, 0), new Shape(1, 0));
+        SimulatedServer former = eu.owner(SLOT);
+        configure(eu, "maxmemory", 0);
+        eu.ask(former, "FLUSHALL");
+        eu.moveSlot(SLOT, eu.servers().get(1));
+        eu.ask(former, "UNDO", "FLUSHALL", "MOVED");
+        soon(() -> assertThat(eu.contents()).isEqualTo(contents));
+    }
+
+    @Simulated
     @Tag("system")
     void aRestoreBringsTheSettingAndTheDictionary() {
         fill(new Shape(1, 0), new Shape(1, 1));
@@ -199,8 +253,7 @@ class CompressedCopiesTest extends TwoSites {
         granary("backup", eu.address(), backup);
         configure(us, "maxmemory", "512kb");
         assertThat(us.granary("restore", us.address(), backup).err()).contains("nothing was changed");
-        // a large collection arrives as one uncompressed request
-        configure(us, "maxmemory", "6mb");
+        configure(us, "maxmemory", MAXMEMORY);
 
         granary("restore", us.address(), backup);
 

@@ -3,6 +3,7 @@ package io.granary.node.features.following;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.changes.CompressionEntry;
+import io.granary.node.commands.RestoredPart;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
@@ -47,6 +48,8 @@ final class Steps {
 
     /** So many keys are deleted while the lock of their slot is held once. */
     private static final int DELETED_AT_ONCE = 1000;
+    /** A SHRINK deletes no value below this part of the data. */
+    private static final int KEPT_VALUE_DIVISOR = 8;
 
     /** PFCOUNT only has the second flag: it changes the count that is part of the value. */
     private static final long CHANGES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
@@ -401,10 +404,16 @@ final class Steps {
     }
 
     private boolean shrinks(Command<NodeCall> command, Request request) {
-        if (command.name().equals("RESTORE")) {
+        boolean restores = command.name().equals("RESTORE");
+        if (restores || command.name().equals("UNLINK")) {
             SlotStore store = keyspace.store(commands.database(), slot);
             long record = store.find(request.bytes(), request.offset(1), request.length(1));
-            shrunk = record != SlotStore.NONE && request.length(3) < store.plainMemoryUsage(record);
+            shrunk = restores && record != SlotStore.NONE && !RestoredPart.isIn(request)
+                    && request.length(3) < store.plainMemoryUsage(record);
+            if (!restores) {
+                // The new value arrives in parts, and may never fit beside a large old one.
+                return record != SlotStore.NONE && store.memoryUsage(record) > keyspace.usedMemory() / KEPT_VALUE_DIVISOR;
+            }
         }
         return shrunk;
     }

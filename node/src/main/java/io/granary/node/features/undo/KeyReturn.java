@@ -3,6 +3,7 @@ package io.granary.node.features.undo;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
+import io.granary.node.commands.StagedRestore;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalRequests;
@@ -10,6 +11,8 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Deadline;
+import io.granary.persistence.rdb.RestoreParts;
+import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.ValueCheck;
@@ -20,7 +23,10 @@ import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.types.PackedParts;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
@@ -44,8 +50,8 @@ final class KeyReturn {
     /** How long a snapshot for a replica may delay the undo of its keys. */
     private static final int SNAPSHOT_TRIES = 6000;
 
-    /** The payload, the request and the log each have an uncompressed copy of a value. */
-    private static final int PLAIN_COPIES = 3;
+    private static final String WOULD_EVICT =
+            "the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group";
     private static final byte[] RESTORE = "RESTORE".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
 
@@ -171,7 +177,8 @@ final class KeyReturn {
                 elsewhere += table.size();
                 return;
             }
-            String refusal = owner == null ? write(table, commands) : send(table, owner, moved);
+            String refusal = needsParts(table.store(), table.first()) ? bringBackInParts(table, owner, commands, moved)
+                    : owner == null ? write(table, commands) : send(table, owner, moved);
             if (refusal.isEmpty()) {
                 progressNanos = clock.nanos();
             } else if (clock.nanos() - progressNanos > TIMEOUT_NANOS) {
@@ -217,19 +224,14 @@ final class KeyReturn {
         long bytes = 0;
         for (int i = 0; i < KEYS_UNDER_ONE_LOCK && bytes < BYTES_UNDER_ONE_LOCK; i++) {
             long record = table.first();
-            if (record == SlotStore.NONE) {
+            if (record == SlotStore.NONE || needsParts(table.store(), record)) {
                 return;
             }
             if (isDamaged(table.store(), record)) {
                 faults.leftOut("UNDO", DamagedKeys.shown(table.store(), record));
             } else if (!isExpired(table.store(), record)) {
                 if (needsEviction(table.store(), record, commands)) {
-                    stop("the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group");
-                    return;
-                }
-                long expansionBytes = table.store().plainMemoryUsage(record) - table.store().memoryUsage(record);
-                if (expansionBytes > BYTES_UNDER_ONE_LOCK && !commands.hasRoomForBuffers(PLAIN_COPIES * expansionBytes)) {
-                    stop("the key " + DamagedKeys.shown(table.store(), record) + " is too large uncompressed. Raise memory-limit");
+                    stop(WOULD_EVICT);
                     return;
                 }
                 Request request = InternalRequests.of(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
@@ -266,7 +268,8 @@ final class KeyReturn {
             lock.lock();
             try {
                 long bytes = 0;
-                for (int i = 0; i < records.size() && bytes < BYTES_UNDER_ONE_LOCK && !isDamaged(store, records.get(i)); i++) {
+                for (int i = 0; i < records.size() && bytes < BYTES_UNDER_ONE_LOCK && !needsParts(store, records.get(i))
+                        && !isDamaged(store, records.get(i)); i++) {
                     requests.add(arguments(store, records.get(i), arena));
                     bytes += requests.getLast().stream().mapToLong(MemorySegment::byteSize).sum();
                 }
@@ -278,7 +281,8 @@ final class KeyReturn {
                 table.freeFirst();
                 return "";
             }
-            List<String> refusals = moved.send(owner, keyspace.numbers().forClients(store.database()), requests);
+            List<String> refusals = moved.send(owner, keyspace.numbers().forClients(store.database()), requests).stream()
+                    .map(KeyReturn::errorOf).toList();
             for (int i = 0; i < refusals.size(); i++) {
                 // the owner accepts expired keys, but does not store them
                 if (!isExpired(store, records.get(i)) && !count(table, records.get(i), refusals.get(i))) {
@@ -294,7 +298,97 @@ final class KeyReturn {
         }
     }
 
-    // ---- both
+    // ---- long compressed lists and streams
+
+    private static boolean needsParts(SlotStore store, long record) {
+        return store.savedBytes(record) > RestoreParts.WHOLE_BYTES_MAX;
+    }
+
+    /** As {@link #write} or {@link #send}, for the first key. It reads the value without a lock, as a snapshot does. */
+    private String bringBackInParts(DetachedTable table, @Nullable NodeView owner, BackgroundCommands commands, MovedKeys moved) {
+        SlotStore store = table.store();
+        long record = table.first();
+        int database = store.database();
+        if (isDamaged(store, record)) {
+            faults.leftOut("UNDO", DamagedKeys.shown(store, record));
+        } else if (!isExpired(store, record)) {
+            String missing = commands.missing(List.of("EXISTS", "PEXPIREAT", "RENAMENX", "UNLINK"));
+            if (missing != null || database < 0) {
+                stop(missing == null ? "the node has other data now" : "rename-command has removed " + missing);
+                return "";
+            }
+            try {
+                String refusal = errorOf(StagedRestore.run(store.key(record), (temporary, receiver) -> {
+                    if (owner == null) {
+                        requireRoom(store, record, commands);
+                    }
+                    writeParts(store, record, temporary, receiver);
+                }, store.expiry(record), false, request -> owner == null ? runHere(store, request, commands)
+                        : moved.send(owner, keyspace.numbers().forClients(database), List.of(request)).getFirst()));
+                if (!count(table, record, refusal)) {
+                    return refusal;
+                }
+            } catch (IOException failure) {
+                return String.valueOf(failure.getMessage());
+            }
+        }
+        table.freeFirst();
+        return "";
+    }
+
+    /** The flushed value stays in memory until its copy is complete. */
+    private static void requireRoom(SlotStore store, long record, BackgroundCommands commands) throws IOException {
+        long bytes = store.memoryUsage(record);
+        if (commands.memoryRefusal() != null
+                || commands.wouldEvict(store.database(), store.memory().asSlice(store.keyOffset(record), store.keyLength(record)), bytes)) {
+            throw new IOException(WOULD_EVICT);
+        }
+        if (!commands.hasRoomForBuffers(bytes)) {
+            throw new IOException("a copy of the key " + DamagedKeys.shown(store, record) + " does not fit. Raise memory-limit");
+        }
+    }
+
+    private void writeParts(SlotStore store, long record, byte[] key, RestoreParts.Receiver receiver) throws IOException {
+        try (PackedParts leaves = new PackedParts(DataTypes.KINDS, store.newTrees());
+                RestoreParts parts = new RestoreParts(key, ValueType.of(store.type(record)), receiver)) {
+            leaves.forEach(store, record, leaf -> {
+                try {
+                    if (stopped) {
+                        throw new IOException(problem);
+                    }
+                    parts.add(leaf.segment());
+                } catch (IOException failure) {
+                    throw new UncheckedIOException(failure);
+                }
+            });
+            parts.flush();
+        } catch (UncheckedIOException failure) {
+            throw failure.getCause();
+        }
+    }
+
+    /** SWAPDB moves the temporary key together with the store. */
+    private static Frame runHere(SlotStore store, List<MemorySegment> words, BackgroundCommands commands) {
+        Frame[] reply = {new Frame.ErrorFrame("the node does not accept writes")};
+        int database = store.database();
+        if (database >= 0 && commands.holdsLease()) {
+            commands.select(database);
+            try (Arena arena = Arena.ofConfined()) {
+                commands.inOwnSlot(store.slot(), () -> {
+                    if (store.database() == database) {
+                        reply[0] = commands.run(InternalRequests.of(arena, words.toArray(MemorySegment[]::new)));
+                    }
+                });
+            }
+        }
+        return reply[0];
+    }
+
+    // ---- all keys
+
+    private static String errorOf(Frame reply) {
+        return reply.isError() ? reply.text() : "";
+    }
 
     private static boolean isDamaged(SlotStore store, long record) {
         return !ValueCheck.isIntact(DataTypes.KINDS.of(store, record), store, record);

@@ -36,13 +36,12 @@ public final class MovedKeys implements AutoCloseable {
     }
 
     /**
-     * Sends some requests at once. Returns the error in reply to each of them, or an empty text. After an exception, the owner may have run
-     * some.
+     * Sends some requests at once. Returns their replies. After an exception, the owner may have run some.
      *
      * @param database as clients know it
      * @param requests the arguments of at most {@link #REQUESTS_MAX} requests
      */
-    List<String> send(NodeView owner, int database, List<List<MemorySegment>> requests) throws IOException {
+    List<Frame> send(NodeView owner, int database, List<List<MemorySegment>> requests) throws IOException {
         NodeConnection target = connection(owner);
         try {
             if (selected != database) {
@@ -57,15 +56,15 @@ public final class MovedKeys implements AutoCloseable {
                 }
             }
             flush(target);
-            List<String> errors = new ArrayList<>();
+            List<Frame> replies = new ArrayList<>();
             for (int i = 0; i < requests.size(); i++) {
                 Frame reply = target.poll(TIMEOUT_MS);
                 if (reply == null) {
                     throw new IOException("no reply in time");
                 }
-                errors.add(reply.isError() ? reply.text() : "");
+                replies.add(reply);
             }
-            return errors;
+            return replies;
         } catch (IOException failure) {
             // the next request must not get a late reply
             close();

@@ -45,6 +45,7 @@ final class CopySteps {
     private final Signal news;
     private final Progress progress;
     private final Results results;
+    private final boolean compresses;
     private volatile @Nullable SnapshotSteps snapshot;
     private volatile @Nullable String problem;
     private long waitMs = RETRY_MS;
@@ -73,6 +74,7 @@ final class CopySteps {
         this.leftOut = leftOut;
         this.functions = functions;
         this.services = services;
+        compresses = services.compresses(target);
         this.connections = connections;
         this.news = news;
         progress = new Progress(start, services.clock(), place -> {
@@ -215,7 +217,7 @@ final class CopySteps {
 
     private Place sendSnapshot(Place from, boolean shrinks, Owners owners) throws IOException, CopyFailure {
         try (SnapshotSteps steps = new SnapshotSteps(
-                from, shrinks, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
+                from, shrinks, compresses, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
             snapshot = shrinks ? snapshot : steps;
             return steps.run(Objects.requireNonNull(copy.snapshot()));
         }

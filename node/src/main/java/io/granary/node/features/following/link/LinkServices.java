@@ -18,6 +18,7 @@ import io.granary.node.shared.TravellingState;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Deadline;
 import io.granary.slots.command.CommandTable;
+import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Map;
@@ -92,6 +93,15 @@ public record LinkServices(
     boolean refillsInPlace() {
         Map<NodeId, Boolean> older = olderMembers.get();
         return view.get().nodes().stream().noneMatch(node -> older.getOrDefault(node.id(), false));
+    }
+
+    /**
+     * Whether the owners of a target may have compressed values, judging by this node. The slots of a standby stop compressing link by
+     * link, so its past counts too.
+     */
+    boolean compresses(Target target) {
+        Compression compression = dispatch.get().keyspace().compression();
+        return target.isStandby() ? compression.isOn() || compression.attemptedBytes() > 0 : configuration.flag("compression").value();
     }
 
     /** How many databases a target has. */

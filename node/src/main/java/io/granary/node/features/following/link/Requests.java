@@ -5,6 +5,7 @@ import io.granary.resp.RequestWriter;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 
 /** Writes requests into native memory. */
 final class Requests {
@@ -21,6 +22,12 @@ final class Requests {
     /** An argument of another request. */
     static MemorySegment argument(Request request, int index) {
         return request.bytes().asSlice(request.offset(index), request.length(index));
+    }
+
+    static void write(NativeBytes out, List<MemorySegment> request) {
+        RequestWriter<RuntimeException> writer = new RequestWriter<>(bytes -> out.append(bytes, 0, bytes.byteSize()));
+        writer.begin(request.size());
+        request.forEach(writer::argument);
     }
 
     static void select(NativeBytes out, int database) {

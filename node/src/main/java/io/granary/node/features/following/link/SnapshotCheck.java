@@ -50,7 +50,7 @@ final class SnapshotCheck implements RdbVisitor {
     boolean run(ReceivedSnapshot snapshot) throws CopyFailure {
         try (ReadableByteChannel file = snapshot.reading();
                 RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
-            reader.read(this);
+            reader.streamsInParts().read(this);
             snapshot.awaitEnd();
             return true;
         } catch (IOException failure) {

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.modules.DataTypes;
+import io.granary.node.commands.StagedRestore;
 import io.granary.persistence.rdb.CompressionField;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.LimitField;
@@ -9,6 +10,7 @@ import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.persistence.rdb.RestoreParts;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.Compression;
@@ -37,10 +39,12 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private final BooleanSupplier closed;
     private final long offset;
     private final boolean shrinks;
+    private final boolean compresses;
     private final SnapshotBatch batch;
     /** The batches up to this one were done before. */
     private final long done;
     private long batches;
+    private boolean hasDictionaries;
     private int database;
     /** That of the last key. */
     private int slot;
@@ -48,13 +52,15 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     /**
      * @param from the place from which the copy continues
      * @param shrinks as for a {@link SnapshotBatch}
+     * @param compresses see {@link LinkServices#compresses}; the same for each repetition
      * @param slots those that the copy had at its beginning
      * @param beforeBatch may take slots away from the link
      */
     SnapshotSteps(
-            Place from, boolean shrinks, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners,
-            Progress progress, Runnable beforeBatch, BooleanSupplier closed) {
+            Place from, boolean shrinks, boolean compresses, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions,
+            Owners owners, Progress progress, Runnable beforeBatch, BooleanSupplier closed) {
         this.shrinks = shrinks;
+        this.compresses = compresses;
         batch = new SnapshotBatch(shrinks);
         this.target = target;
         this.slots = slots;
@@ -76,7 +82,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
         try (ReadableByteChannel file = snapshot.reading();
                 RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
-            reader.read(this);
+            reader.streamsInParts().read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
                 throw unreadable;
@@ -84,14 +90,16 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             throw new CopyFailure(unreadable.reason());
         }
         endBatch();
+        if (target.isStandby() && compresses && !hasDictionaries && !shrinks) {
+            // the snapshot replaces the part of the log that has turned compression off
+            owners.compress(slots.filter(progress::has), null);
+        }
         return Place.inLog(offset, 0);
     }
 
     @Override
     public void value(RdbEntry entry) throws IOException {
-        if (closed.getAsBoolean()) {
-            throw new IOException("the copy was given up");
-        }
+        requireOpen();
         if (entry.database() != database) {
             endBatch();
             database = entry.database();
@@ -109,15 +117,44 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     private void restore(RdbEntry entry) throws IOException {
         NativeBytes key = entry.key();
+        if ((target.isStandby() ? hasDictionaries : compresses) && RestoreParts.suits(entry.value())) {
+            restoreInParts(key.toArray(), entry);
+        } else {
+            restoreWhole(key, entry);
+        }
+        if (target.isStandby() && entry.isBlessed()) {
+            Requests.bless(batch.request(slot), key.segment().asSlice(0, key.length()));
+        }
+    }
+
+    /** Each part is a step of its own, because an owner holds all requests of a step in memory. */
+    private void restoreInParts(byte[] key, RdbEntry entry) throws IOException {
+        byte[] temporary = StagedRestore.temporaryKey(key);
+        RestoreParts.write(temporary, entry.value(), request -> {
+            requireOpen();
+            Requests.write(batch.request(slot), request);
+            endBatch();
+        });
+        Requests.write(batch.request(slot), RestoreParts.request("UNLINK", key));
+        Requests.write(batch.request(slot), RestoreParts.request("RENAME", temporary, key));
+        if (entry.expiryMs() != RdbEntry.NONE) {
+            Requests.write(batch.request(slot), RestoreParts.request("PEXPIREAT", key, entry.expiryMs()));
+        }
+    }
+
+    private void requireOpen() throws IOException {
+        if (closed.getAsBoolean()) {
+            throw new IOException("the copy was given up");
+        }
+    }
+
+    private void restoreWhole(NativeBytes key, RdbEntry entry) throws IOException {
         String[] idle = entry.idleSeconds() == RdbEntry.NONE ? new String[0]
                 : new String[] {"IDLETIME", Long.toString(entry.idleSeconds())};
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment payload = payload(entry.value(), arena);
             NativeBytes out = batch.request(slot);
             Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
-        }
-        if (target.isStandby() && entry.isBlessed()) {
-            Requests.bless(batch.request(slot), key.segment().asSlice(0, key.length()));
         }
     }
 
@@ -126,6 +163,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     public void auxiliary(String name, NativeBytes value) throws IOException {
         Compression.State state = target.isStandby() ? CompressionField.parse(name, value) : null;
         if (state != null) {
+            hasDictionaries = true;
             owners.compress(state.slots().filter(progress::has), state.dictionary());
         }
         LimitField field = target.isStandby() && name.equals(LimitField.NAME) ? LimitField.of(value) : null;
