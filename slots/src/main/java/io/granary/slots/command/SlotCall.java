@@ -123,8 +123,7 @@ public class SlotCall extends KeyLookup {
 
     /** Writes the string in a record of this call's slot as the reply. */
     public final void replyString(long record) {
-        SlotStore keys = store();
-        reply().bulk(keys.memory(), keys.valueOffset(record), keys.valueLength(record));
+        store().reply(record, reply());
     }
 
     /** The encoding of a string that a client has set as a whole. */
