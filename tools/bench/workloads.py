@@ -5,6 +5,7 @@ the row's keys, the same in all requests of a step; ANY for another of them at e
 """
 import dataclasses
 import hashlib
+import random
 
 
 @dataclasses.dataclass(frozen=True)
@@ -96,6 +97,45 @@ redis.call('ZADD', 'app:{jobs}:completed', ARGV[1], id)
 for _, old in ipairs(redis.call('ZREVRANGE', 'app:{jobs}:completed', 1000, -1)) do redis.call('DEL', 'app:{jobs}:' .. old) end
 redis.call('ZREMRANGEBYRANK', 'app:{jobs}:completed', 0, -1001)
 return redis.call('XADD', 'app:{jobs}:events', 'MAXLEN', '~', 10000, '*', 'event', 'completed', 'job', id)""")
+
+PAGE = "p" * 1000
+TAG, SCORE = "SADD app:tags:KEY red green blue", "ZADD app:scores:KEY ANY ann ANY bob ANY eve"
+RECENT = "LPUSH app:recent:KEY STEP ; LTRIM app:recent:KEY 0 9"
+PAIR = f"MSET app:{{KEY}}:a {VALUE} app:{{KEY}}:b STEP"
+# Fifty widely used commands. A random mix takes each group as a whole, so that its data neither runs out nor grows without limit.
+USES = [
+    [GET], [SET], [f"SETEX app:key:KEY 600 {VALUE}"], ["EXISTS app:key:KEY"], ["TTL app:key:KEY"], ["TYPE app:key:KEY"],
+    ["GET app:page:KEY"], [f"SET app:page:KEY {PAGE} EX 600"],
+    [f"SET app:draft:KEY {PAGE[:800]}", f"SET app:draft:KEY {PAGE}{VALUE}", "GET app:draft:KEY", "DEL app:draft:KEY"],
+    ["SETNX app:lock:KEY STEP", "PEXPIRE app:lock:KEY 30000", "UNLINK app:lock:KEY"],
+    ["MGET app:{KEY}:a app:{KEY}:b"], [PAIR], ["INCR app:count:KEY"], ["INCRBY app:count:KEY 5", "DECR app:count:KEY"],
+    [SMALL_HASH], ["HGET app:user:KEY name"], ["HMGET app:user:KEY name visits"], ["HGETALL app:user:KEY"],
+    ["HEXISTS app:user:KEY mail"], ["HINCRBY app:user:KEY visits 1"], ["EXPIRE app:user:KEY 600"],
+    ["HSET app:cart:KEY item ANY count 1", "HDEL app:cart:KEY item count"],
+    [f"HSET app:session:KEY user ANY token {VALUE[:32]}", "HGETALL app:session:KEY", "DEL app:session:KEY"],
+    [PUSH, "RPOP app:list"], [f"RPUSH app:inbox:KEY {VALUE}", "LPOP app:inbox:KEY 10"],
+    [RECENT], ["LRANGE app:recent:KEY 0 -1"], ["LLEN app:recent:KEY"],
+    ["SMEMBERS app:tags:KEY"], ["SISMEMBER app:tags:KEY green"], ["SCARD app:tags:KEY"],
+    ["SADD app:online:KEY web phone", "SREM app:online:KEY web phone"], ["SADD app:seen:KEY ANY ANY", "DEL app:seen:KEY"],
+    [LARGE_SET, "SREM app:set member:KEY"],
+    ["ZINCRBY app:ranking 1 member:KEY"], ["ZSCORE app:ranking member:KEY"], ["ZREVRANGE app:ranking 0 9 WITHSCORES"],
+    [SCORE], ["ZRANK app:scores:KEY bob"], ["ZRANGE app:scores:KEY 0 -1"], ["ZRANGEBYSCORE app:scores:KEY ANY +inf"],
+    ["ZADD app:due:KEY STEP job", "ZREM app:due:KEY job"],
+    ["ZADD app:window:KEY STEP STEP", "ZCARD app:window:KEY", "ZREMRANGEBYSCORE app:window:KEY 0 +inf"],
+    [APPEND], ["PUBLISH news STEP"], [f"{RATE_LIMIT} 1 app:limit:KEY 60000"],
+    ["MULTI ; INCR app:count:KEY ; EXPIRE app:count:KEY 600 ; EXEC"],
+]
+USED_DATA = " ; ".join([SET, f"SET app:page:KEY {PAGE} EX 600", PAIR, SMALL_HASH, RECENT, TAG, SCORE, LARGE_SORTED_SET])
+# How often a random mix has the first group that it draws, the second, and so on.
+WEIGHTS = [6, 4, 3, 2, 2, 2, 1, 1, 1, 1, 1, 1]
+
+
+def random_mixes(seeds):
+    def steps(seed):
+        return [step for group, weight in zip(random.Random(seed).sample(USES, len(WEIGHTS)), WEIGHTS) for step in group * weight]
+
+    return [Row(f"seed {seed}, pipeline {pipeline}", steps(seed), USED_DATA, keys=10_000, pipeline=pipeline)
+            for seed in seeds for pipeline in (16, 2)]
 
 
 def consumer(name, entries):
