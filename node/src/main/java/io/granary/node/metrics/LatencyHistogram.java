@@ -1,6 +1,5 @@
 package io.granary.node.metrics;
 
-import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -13,7 +12,7 @@ import java.util.List;
  * as in Redis. The counters reach as far as the longest duration so far: they take 12 KB for 100 microseconds, and 24 KB for a
  * second.
  *
- * <p>One thread writes. Others may read meanwhile, and then miss the last few durations.
+ * <p>Not thread-safe.
  */
 public final class LatencyHistogram {
 
@@ -66,9 +65,7 @@ public final class LatencyHistogram {
     }
 
     private void extendTo(int index) {
-        long[] extended = Arrays.copyOf(counts, ((index >> STEP_BITS) + 1) << STEP_BITS);
-        VarHandle.releaseFence();   // other threads must not see the new array before what was copied
-        counts = extended;
+        counts = Arrays.copyOf(counts, ((index >> STEP_BITS) + 1) << STEP_BITS);
     }
 
     /** Adds the counts of another histogram. */

@@ -1,7 +1,5 @@
 package io.granary.node.metrics;
 
-import java.lang.invoke.VarHandle;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -19,7 +17,7 @@ public final class LoopStatistics {
     final long[] nanos;
     final long[] rejected;
     final long[] failed;
-    final LatencyHistogram[] histograms;
+    final CommandDurations durations;
     private volatile Map<String, Long> errors = Map.of();
     long commands;
     long inputBytes;
@@ -42,7 +40,7 @@ public final class LoopStatistics {
         nanos = new long[commandCount];
         rejected = new long[commandCount];
         failed = new long[commandCount];
-        histograms = new LatencyHistogram[commandCount];
+        durations = new CommandDurations(commandCount);
     }
 
     /** Notes a call of the command with this index that took so long; its duration also in the histogram if wanted. */
@@ -51,18 +49,8 @@ public final class LoopStatistics {
         calls[command]++;
         nanos[command] += elapsedNanos;
         if (tracked) {
-            track(command, elapsedNanos);
+            durations.note(command, elapsedNanos);
         }
-    }
-
-    private void track(int command, long elapsedNanos) {
-        LatencyHistogram histogram = histograms[command];
-        if (histogram == null) {
-            histogram = new LatencyHistogram();
-            VarHandle.releaseFence();
-            histograms[command] = histogram;
-        }
-        histogram.record(elapsedNanos);
     }
 
     /** The number of commands since the node has started. */
@@ -184,7 +172,7 @@ public final class LoopStatistics {
 
     /** Drops the histograms, and asks the event loop to reset its maxima. A command that ends meanwhile may count in no histogram. */
     void forgetDurations() {
-        Arrays.fill(histograms, null);
+        durations.clear();
         maximaForgotten = true;
     }
 

@@ -109,10 +109,7 @@ public final class Statistics {
     public LatencyHistogram histogram(int command) {
         LatencyHistogram sum = new LatencyHistogram();
         for (LoopStatistics loop : loops) {
-            LatencyHistogram part = loop.histograms[command];
-            if (part != null) {
-                sum.add(part);
-            }
+            loop.durations.addTo(sum, command);
         }
         return sum;
     }
