@@ -3,6 +3,7 @@ package io.granary.slots.packed;
 import static io.granary.resp.Segments.getByte;
 
 import io.granary.resp.Decimal;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -14,6 +15,8 @@ public final class IntegerText {
     public static final int BYTES_MAX = 20;
 
     private static final int DIGITS_MAX = 19;
+    private static final long ONES = 0x0101010101010101L;
+    private static final long NOT_DIGITS = -1;
 
     private IntegerText() {}
 
@@ -31,14 +34,7 @@ public final class IntegerText {
         if (getByte(bytes, first) == '0') {
             return length == 1;
         }
-        long value = 0;
-        for (long at = first; at < end; at++) {
-            int digit = getByte(bytes, at) - '0';
-            if (digit < 0 || digit > 9) {
-                return false;
-            }
-            value = value * 10 + digit;
-        }
+        long value = magnitude(bytes, first, end);
         // Nineteen digits fit into 64 bits without a sign. So a number that is too large appears as a negative number.
         return value >= 0 || negative && value == Long.MIN_VALUE;
     }
@@ -46,11 +42,32 @@ public final class IntegerText {
     /** Parses the text of an integer. {@link #is} must have returned true for these bytes. */
     public static long parse(MemorySegment bytes, long offset, long length) {
         boolean negative = getByte(bytes, offset) == '-';
-        long value = 0;
-        for (long at = negative ? offset + 1 : offset, end = offset + length; at < end; at++) {
-            value = value * 10 + (getByte(bytes, at) - '0');
-        }
+        long value = magnitude(bytes, negative ? offset + 1 : offset, offset + length);
         return negative ? -value : value;
+    }
+
+    /** The unsigned value of at least one digit, or {@link #NOT_DIGITS}. It reads a word at a time, and pads the first with zeros. */
+    private static long magnitude(MemorySegment bytes, long first, long end) {
+        long value = 0;
+        long at = first;
+        while (at != end) {
+            int padding = (int) (at - end) & (Long.BYTES - 1);
+            long digits = (Layouts.word(bytes, at) ^ ('0' * ONES)) << (Byte.SIZE * padding);
+            // Only a byte from 0 to 9 stays below 16 when 6 is added.
+            if (((digits | (digits + 6 * ONES)) & (0xF0 * ONES)) != 0) {
+                return NOT_DIGITS;
+            }
+            value = value * 100_000_000 + valueOfEight(digits);
+            at += Long.BYTES - padding;
+        }
+        return value;
+    }
+
+    /** The first digit is in the lowest byte. Each step combines all neighboring parts of the word at once. */
+    private static long valueOfEight(long digits) {
+        long twos = (digits * 10 + (digits >>> Byte.SIZE)) & 0x00FF_00FF_00FF_00FFL;
+        long fours = (twos * 100 + (twos >>> Short.SIZE)) & 0x0000_FFFF_0000_FFFFL;
+        return (fours * 10_000 + (fours >>> Integer.SIZE)) & 0xFFFF_FFFFL;
     }
 
     /** Writes the text of an integer; returns its length. */

@@ -32,6 +32,22 @@ class IntegerTextTest {
             byte[] text = new byte[IntegerText.write(value, bytes)];
             MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, 0, text, 0, text.length);
             assertThat(new String(text, StandardCharsets.US_ASCII)).isEqualTo(Long.toString(value));
+            assertThat(IntegerText.parse(bytes, 0, text.length)).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void eachPositionOfEachLengthAcceptsOnlyDigits() {
+        for (int length = 1; length < IntegerText.BYTES_MAX; length++) {
+            for (int at = 0; at < length; at++) {
+                byte[] text = "1098765432109876543".substring(0, length).getBytes(StandardCharsets.US_ASCII);
+                for (int b = 0; b < 256; b++) {
+                    text[at] = (byte) b;
+                    String shown = new String(text, StandardCharsets.ISO_8859_1);
+                    assertThat(IntegerText.is(MemorySegment.ofArray(text), 0, length)).as("%s", shown)
+                            .isEqualTo(shown.matches("0|-?[1-9][0-9]*"));
+                }
+            }
         }
     }
 
