@@ -361,6 +361,18 @@ public final class ReplyBuffer implements AutoCloseable {
         position = 0;
     }
 
+    /** Moves the whole content to native memory that has room for it. Returns its length. */
+    public int moveTo(MemorySegment target, int offset) {
+        int length = Math.toIntExact(size());
+        if (full.isEmpty()) {
+            Segments.copy(segment, 0, target, offset, length);
+            position = 0;
+        } else {
+            MemorySegment.copy(takeBytes(), 0, target, BYTE, offset, length);
+        }
+        return length;
+    }
+
     /** Reuses the last chunk at once if its receiver has released it. Otherwise, the next write does this. */
     public void reuse() {
         if (chunk != null && limit == 0 && takeBack(chunk)) {

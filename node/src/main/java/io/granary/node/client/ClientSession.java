@@ -77,7 +77,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     public void handlerAdded(ChannelHandlerContext ctx) {
         context = ctx;
         input = new SessionInput(this, runner, buffers, ctx.alloc());
-        output = new SessionOutput(ctx, buffers.sendsLater());
+        output = new SessionOutput(ctx, buffers);
     }
 
     @Override
@@ -176,7 +176,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         }
         try {
             input().take(read);
-            flush();
+            flush(!popReplies.holdsLog());
             input().checkBacklog();
         } catch (RuntimeException | Error fault) {
             fail(fault);
@@ -240,6 +240,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     /** Sends the content of the event loop's reply buffer, which belongs to this session alone. */
     public void flush() {
+        flush(false);
+    }
+
+    /** @param mayWait whether short replies may leave together with those of other clients ({@link GatheredReplies}) */
+    private void flush(boolean mayWait) {
         summand.countState();
         ReplyBuffer replies = buffers.replies();
         if (lastRequests.alone()) {
@@ -264,7 +269,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
                 replies.rewind(0);
             } else {
                 countSent(size);
-                output().send(replies);
+                output().send(replies, mayWait);
                 sent(size);
             }
             replies.reuse();

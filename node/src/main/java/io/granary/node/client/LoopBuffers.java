@@ -53,6 +53,8 @@ public final class LoopBuffers implements AutoCloseable {
     /** How long the requests took that were read from the current socket. */
     private long workedNanos;
     private long uncheckedSentBytes;
+    /** Null until a connection can use it. */
+    private @Nullable GatheredReplies gathered;
 
     public LoopBuffers(ByteBufAllocator allocator) {
         this(allocator, false);
@@ -128,6 +130,13 @@ public final class LoopBuffers implements AutoCloseable {
         return inputSegment;
     }
 
+    GatheredReplies gathered() {
+        if (gathered == null) {
+            gathered = new GatheredReplies(allocator);
+        }
+        return gathered;
+    }
+
     boolean sendsLater() {
         return sendsLater;
     }
@@ -157,6 +166,9 @@ public final class LoopBuffers implements AutoCloseable {
     /** Notes how long the requests of a read took. */
     public void worked(long nanos) {
         workedNanos += nanos;
+        if (gathered != null) {
+            gathered.worked(nanos);
+        }
     }
 
     @Override
@@ -164,6 +176,9 @@ public final class LoopBuffers implements AutoCloseable {
         input.release();
         if (wideInput != null) {
             wideInput.release();
+        }
+        if (gathered != null) {
+            gathered.close();
         }
         replies.close();
     }

@@ -15,6 +15,7 @@ import java.nio.ByteOrder;
 import java.nio.IntBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The replies that one client has been sent and has not read yet. */
 final class SessionOutput {
@@ -33,6 +34,8 @@ final class SessionOutput {
     private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
     private final ChannelHandlerContext context;
+    private final LoopBuffers buffers;
+    private final GatheredReplies.@Nullable Outlet outlet;
     private final Consumer<ByteBuf> toChannel;
     private final Consumer<ByteBuf> toChannelCopied;
     /** Replies are copied if more bytes than this wait for the client. */
@@ -44,10 +47,11 @@ final class SessionOutput {
 
     private boolean socketLimited;
 
-    /** @param sendsLater whether the socket takes no replies until the event loop has ended its turn */
-    SessionOutput(ChannelHandlerContext context, boolean sendsLater) {
+    SessionOutput(ChannelHandlerContext context, LoopBuffers buffers) {
         this.context = context;
-        copiedBehindBytes = sendsLater ? -1 : 0;
+        this.buffers = buffers;
+        outlet = GatheredReplies.outletOf(context);
+        copiedBehindBytes = buffers.sendsLater() ? -1 : 0;
         toChannel = chunk -> context.write(chunk, context.voidPromise());
         toChannelCopied = chunk -> {
             int length = chunk.readableBytes();
@@ -57,7 +61,12 @@ final class SessionOutput {
         };
     }
 
-    void send(ReplyBuffer replies) {
+    /** @param mayWait whether short replies may wait for the end of the event loop's turn */
+    void send(ReplyBuffer replies, boolean mayWait) {
+        if (outlet != null && replies.size() <= GatheredReplies.REPLY_BYTES_MAX && waitingBytes() == 0) {
+            buffers.gathered().add(outlet, replies, mayWait);
+            return;
+        }
         // Many short replies that wait would each occupy a large chunk.
         replies.drain(replies.size() <= COPIED_REPLY_BYTES && waitingBytes() > copiedBehindBytes ? toChannelCopied : toChannel);
         context.flush();
@@ -117,7 +126,7 @@ final class SessionOutput {
     /** Bytes that the socket has not taken. From any thread. */
     long waitingBytes() {
         ChannelOutboundBuffer pending = context.channel().unsafe().outboundBuffer();
-        return pending == null ? 0 : pending.totalPendingWriteBytes();
+        return pending == null ? 0 : pending.totalPendingWriteBytes() + (outlet == null ? 0 : outlet.bytes());
     }
 
     /** Whether the client has begun to read a reply, or has read more of it, since the last call. Only one thread may call this. */
