@@ -25,6 +25,7 @@ public final class ClusterView {
     private final long[] mine;
     private final Map<Integer, NodeView> migrating;
     private final Map<Integer, NodeView> importing;
+    private final boolean settled;
     private final String downReason;
     private final long currentEpoch;
     private final int size;
@@ -81,6 +82,7 @@ public final class ClusterView {
         this.mine = mine.toWords();
         this.migrating = Map.copyOf(migrating);
         this.importing = Map.copyOf(importing);
+        this.settled = migrating.isEmpty() && importing.isEmpty();
         this.downReason = downReason;
         this.currentEpoch = currentEpoch;
         this.size = size;
@@ -220,7 +222,7 @@ public final class ClusterView {
 
     /** Whether nothing is being migrated or imported: the common case, in one field. */
     public boolean settled() {
-        return migrating.isEmpty() && importing.isEmpty();
+        return settled;
     }
 
     /** Whether the cluster serves commands. */

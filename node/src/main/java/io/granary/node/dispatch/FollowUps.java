@@ -44,7 +44,7 @@ final class FollowUps {
     /** A command has changed a key. */
     void changed(Caller caller, SlotStore keys, int keyArg) {
         noteSourced(caller, keys, keyArg);
-        if (keys.notes().hasLimits() && !caller.trusted() && call.request().length(keyArg) <= Request.COPY_BYTES_MAX
+        if (keys.mayHaveNotes() && !caller.trusted() && call.request().length(keyArg) <= Request.COPY_BYTES_MAX
                 && keys.notes().isLimited(call.hash(keyArg))) {
             limited = limited == null ? new ArrayList<>() : limited;
             limited.add(new LimitedCollection(keys, call.request().toBytes(keyArg)));

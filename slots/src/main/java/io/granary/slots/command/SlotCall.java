@@ -109,7 +109,7 @@ public class SlotCall extends KeyLookup {
 
     /** Refuses a value that was found damaged, because a fault in a write to it would end the node. */
     public final void requireUndamaged(long record) {
-        if (store().notes().isDamaged(record) && !settings().streamed()) {
+        if (store().mayHaveNotes() && store().notes().isDamaged(record) && !settings().streamed()) {
             throw ValueCheck.error(store(), record);
         }
     }

@@ -28,6 +28,7 @@ public final class NotedKeys {
 
     /** Notes that the value in a record is damaged, until it is removed or replaced. */
     public void markDamaged(long record) {
+        store.hasHadNotes = true;
         anyDamaged = true;
         store.database.damaged.add(store, record);
     }
@@ -102,6 +103,7 @@ public final class NotedKeys {
     private KeyNotes limits() {
         KeyNotes keys = limits;
         if (keys == null) {
+            store.hasHadNotes = true;
             keys = new KeyNotes(store);
             limits = keys;
         }
@@ -111,6 +113,7 @@ public final class NotedKeys {
     private KeyNotes blessed() {
         KeyNotes keys = blessed;
         if (keys == null) {
+            store.hasHadNotes = true;
             keys = new KeyNotes(store);
             blessed = keys;
         }

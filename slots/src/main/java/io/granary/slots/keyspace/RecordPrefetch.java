@@ -69,8 +69,7 @@ public final class RecordPrefetch {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             SlotStore store = stores[i];
-            sum += store.table.position(1) + store.marks.current() + (store.clients().watched() == null ? 0 : 1)
-                    + (store.notes().hasLimits() ? 1 : 0);
+            sum += store.table.position(1) + store.marks.current() + (store.follower() == null ? 0 : 1);
         }
         touchedOfStores = sum;
     }

@@ -30,7 +30,9 @@ public final class SlotStore extends WritableRecords {
     public static final long NONE = 0;
 
     private final NotedKeys notes = new NotedKeys(this);
-    private final ClientsOfKeys clients;
+    /** False while {@link #notes} has always been empty. Most stores have no notes and no clients, and each object is a cache miss. */
+    boolean hasHadNotes;
+    private @Nullable ClientsOfKeys clients;
     private @Nullable FieldDeadlines fieldDeadlines;
     /** The event of a key that is removed to free memory. */
     public static final String EVICTED = "evicted";
@@ -40,7 +42,6 @@ public final class SlotStore extends WritableRecords {
 
     SlotStore(Database database, int slot, KeyHash keyHash, RemovedTrees removed) {
         super(database, slot, keyHash, removed);
-        clients = new ClientsOfKeys(this, database);
     }
 
     public int database() {
@@ -53,6 +54,9 @@ public final class SlotStore extends WritableRecords {
 
     /** The clients that watch keys of this store, or wait for them. */
     public ClientsOfKeys clients() {
+        if (clients == null) {
+            clients = new ClientsOfKeys(this, database);
+        }
         return clients;
     }
 
@@ -109,7 +113,9 @@ public final class SlotStore extends WritableRecords {
      */
     long clear(long nowMs) {
         long size = size();
-        clients.removingAll();
+        if (clients != null) {
+            clients.removingAll();
+        }
         discard(database.reclaimer, nowMs);
         return size;
     }
@@ -220,20 +226,24 @@ public final class SlotStore extends WritableRecords {
 
     private void expireAt(long place, long record, long hash) {
         tell(record, "expired");
-        byte[] key = clients.nameOf(record);
+        byte[] key = clients == null ? null : clients.nameOf(record);
         removeAt(place, record, hash);
         database.stats.expired(slot);
-        clients.removed(key);
+        if (clients != null) {
+            clients.removed(key);
+        }
     }
 
     /** Evicts a record, counts it and notifies the clients that watch its key. */
     void evict(long record, long hash) {
         tell(record, EVICTED);
-        byte[] key = clients.nameOf(record);
+        byte[] key = clients == null ? null : clients.nameOf(record);
         database.groups.evicted(slot, group(record));
         remove(record, hash);
         database.stats.evicted(slot);
-        clients.removed(key);
+        if (clients != null) {
+            clients.removed(key);
+        }
     }
 
     // -- memory groups
@@ -275,14 +285,23 @@ public final class SlotStore extends WritableRecords {
         return notes;
     }
 
+    /** False if {@link #notes} is certainly empty. The hot path asks this first. */
+    public boolean mayHaveNotes() {
+        return hasHadNotes;
+    }
+
     @Override
     void replaced(long hash, boolean otherType) {
-        notes.replaced(hash, otherType);
+        if (hasHadNotes) {
+            notes.replaced(hash, otherType);
+        }
     }
 
     @Override
     void forgetNotes(long hash) {
-        notes.forget(hash);
+        if (hasHadNotes) {
+            notes.forget(hash);
+        }
     }
 
     // -- expiring fields of hashes
@@ -340,7 +359,9 @@ public final class SlotStore extends WritableRecords {
      * @param event the event's name in keyspace notifications; null for a change that has no notification
      */
     public void changed(MemorySegment key, long offset, int length, @Nullable String event) {
-        clients.changed(key, offset, length);
+        if (clients != null) {
+            clients.changed(key, offset, length);
+        }
         happened(key, offset, length, event);
     }
 
