@@ -18,6 +18,13 @@ public final class AccessClock {
     private static final int MINUTE_MASK = 0xFFFF;
     private static final int COUNTER_MAX = 255;
 
+    /**
+     * An access up to this far in the future counts as the most recent, not as one before the clock wrapped. A snapshot or a slot
+     * migration reads the time once, while clients continue to access the keys.
+     */
+    private static final int LEAD_MINUTES = 24 * 60;
+    private static final int LEAD_SECONDS = 60 * LEAD_MINUTES;
+
     private AccessClock() {}
 
     public static int lru(long nowMs) {
@@ -26,8 +33,11 @@ public final class AccessClock {
 
     /** The time since the LRU clock was set, in milliseconds. The clock counts only whole seconds. */
     public static long idleMs(int clock, long nowMs) {
-        int now = lru(nowMs);
-        return 1000L * (now >= clock ? now - clock : now + LRU_MASK - clock);
+        return 1000L * elapsed(clock, lru(nowMs), LEAD_SECONDS, LRU_MASK);
+    }
+
+    private static int elapsed(int then, int now, int lead, int mask) {
+        return Math.max(0, ((now + lead - then) & mask) - lead);
     }
 
     public static int lfu(long nowMs) {
@@ -48,10 +58,7 @@ public final class AccessClock {
         if (decayMinutes == 0) {
             return counter;
         }
-        int then = clock >>> 8;
-        int now = minute(nowMs);
-        int elapsed = now >= then ? now - then : MINUTE_MASK - then + now;
-        return Math.max(0, counter - elapsed / decayMinutes);
+        return Math.max(0, counter - elapsed(clock >>> 8, minute(nowMs), LEAD_MINUTES, MINUTE_MASK) / decayMinutes);
     }
 
     /** The LFU clock after another access at this time. */

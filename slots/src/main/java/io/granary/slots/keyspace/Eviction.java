@@ -29,9 +29,6 @@ public final class Eviction {
     /** After so many blessed keys and no other one, it ends in any case. */
     private static final int BLESSED_MAX = 50_000;
 
-    /** Other threads may have read the clock later than this one. An access in the future would count as the oldest of all. */
-    private static final long CLOCK_LEAD_MS = 5000;
-
     private static final int MAX_FREQUENCY = 255;
 
     /** The few large keys have most of the memory, so a score with the size needs more samples to find them. */
@@ -239,9 +236,8 @@ public final class Eviction {
     private long score(long record, long header, long nowMs) {
         int clock = RecordLayout.clock(header);
         return switch (settings.policy) {
-            case ALLKEYS_LRU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM -> AccessClock.idleMs(clock, nowMs + CLOCK_LEAD_MS);
-            case ALLKEYS_LFU, VOLATILE_LFU ->
-                    MAX_FREQUENCY - AccessClock.lfuCounter(clock, nowMs + CLOCK_LEAD_MS, settings.lfuDecayMinutes);
+            case ALLKEYS_LRU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM -> AccessClock.idleMs(clock, nowMs);
+            case ALLKEYS_LFU, VOLATILE_LFU -> MAX_FREQUENCY - AccessClock.lfuCounter(clock, nowMs, settings.lfuDecayMinutes);
             case ALLKEYS_HITS, VOLATILE_HITS -> hits.of(clock, sample.bytes(record, header), nowMs);
             case VOLATILE_TTL -> Long.MAX_VALUE - RecordLayout.expiry(memory, record, header);
             case ALLKEYS_RANDOM, VOLATILE_RANDOM, NOEVICTION -> 0;

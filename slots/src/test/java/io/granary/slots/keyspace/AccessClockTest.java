@@ -17,6 +17,17 @@ class AccessClockTest {
     }
 
     @Test
+    void aKeyThatWasReadAfterASnapshotBeganIsNotTheOldest() {
+        long wrapMs = (1L << 24) * MINUTE_MS;
+        for (long begunMs : new long[] {1_800_000_000_000L, wrapMs - 1}) {
+            for (long laterMs : new long[] {1000, MINUTE_MS, 600 * MINUTE_MS}) {
+                assertThat(AccessClock.idleMs(AccessClock.lru(begunMs + laterMs), begunMs)).isZero();
+                assertThat(AccessClock.lfuCounter(AccessClock.lfu(begunMs + laterMs, 50), begunMs, 1)).isEqualTo(50);
+            }
+        }
+    }
+
+    @Test
     void theCounterGrowsAsTheLogarithmOfAccesses() {
         Random random = new Random(7);
         int clock = AccessClock.lfu(0);
