@@ -68,11 +68,7 @@ public final class ActiveExpiry {
         int removed = 0;
         int more = effort.getAsInt() - 1;
         keysPerRound = KEYS_PER_ROUND + more * KEYS_PER_EFFORT;
-        for (int database = 0; database < keyspace.databases(); database++) {
-            if (!keyspace.database(database).expires() || keyspace.isCopy(database)) {
-                averageTtlMs[database] = 0;
-                continue;
-            }
+        for (int database = skipToExpiring(0); database < keyspace.databases(); database = skipToExpiring(database + 1)) {
             do {
                 sample.clear();
                 round(database, nowMs, visitor);
@@ -81,6 +77,18 @@ public final class ActiveExpiry {
             } while (sample.expired * 100 > sample.looked * acceptedPercent(more + 1) && !outOfTime.getAsBoolean());
         }
         return removed;
+    }
+
+    /**
+     * The next database with keys to expire. The skipped ones have no average TTL any more. Inside {@link #step}, this loop over mostly
+     * empty databases would make that method hot, and C2 would compile it twice with all of the removal inlined.
+     */
+    private int skipToExpiring(int from) {
+        int database = from;
+        while (database < keyspace.databases() && (!keyspace.database(database).expires() || keyspace.isCopy(database))) {
+            averageTtlMs[database++] = 0;
+        }
+        return database;
     }
 
     /** Samples a few keys, from the next slot on. Visits each slot at most once. */

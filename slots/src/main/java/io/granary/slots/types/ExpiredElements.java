@@ -109,6 +109,10 @@ public final class ExpiredElements {
 
     /** Removes expired elements until there are no more, or until {@code outOfTime} returns true. Returns the number of removed ones. */
     public int step(long nowMs, BooleanSupplier outOfTime) {
+        // otherwise the loop over the databases would make the search hot, and C2 would compile it
+        if (!isNeeded()) {
+            return 0;
+        }
         search(MemoryGroups.ANY, true, 0, nowMs, outOfTime);
         return removedInGroup;
     }
