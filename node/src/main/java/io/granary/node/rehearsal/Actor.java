@@ -66,7 +66,8 @@ final class Actor implements Closeable {
         receive(null);
     }
 
-    private void write(String text) throws IOException {
+    /** Sends text that may end inside a request. {@link #send} has to follow. */
+    void write(String text) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1));
         if (encrypted == null) {
             plain.write(bytes, TIMEOUT_MS);

@@ -9,6 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The course of a rehearsal. What a new node needs first comes first: a primary serves clients. Then slots move to a second stand-in and
  * back, that one becomes a replica, and takes over. Clients go on meanwhile, so they are also delayed and redirected.
+ * Unpipelined requests come last, so that C2 compiles the network code after it has seen the branches of every role.
  */
 final class Acts {
 
@@ -56,7 +57,7 @@ final class Acts {
                 fill(first, cast);
                 takeOver(first, second);
                 next.enter();
-                next.play(rounds / 2);
+                next.playUnpipelined(rounds);
             }
         }
     }

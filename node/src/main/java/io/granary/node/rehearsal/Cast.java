@@ -17,6 +17,10 @@ public final class Cast implements Closeable {
     private static final int PIPELINE_MAX = 80;
     private static final int ROUNDS_PER_MEETING = 8;
     private static final int ROUNDS_PER_VISIT = 24;
+    private static final int ROUNDS_PER_SPLIT = 5;
+
+    /** Per round. The JVM considers a method for C2 every 16,384 calls ({@code bin/granary-server}), and may need two attempts. */
+    private static final int UNPIPELINED_LINES = 33;
 
     /** Opens a connection. */
     interface Door {
@@ -77,13 +81,35 @@ public final class Cast implements Closeable {
     void playRound() throws IOException {
         Actor first = clients.get(rounds % CLIENTS);
         Actor second = clients.get((rounds + 1) % CLIENTS);
-        first.send(often(1 + random.nextInt(1 + random.nextInt(PIPELINE_MAX))));
+        String pipeline = often(1 + random.nextInt(1 + random.nextInt(PIPELINE_MAX)));
+        first.send(rounds % ROUNDS_PER_SPLIT == 0 ? sendBeginning(pipeline, first, second) : pipeline);
         second.send(often(1));
         first.await();
         second.await();
         rest.take();
         if (rounds++ % ROUNDS_PER_MEETING == 0) {
             meet(any(script.together()));
+        }
+    }
+
+    /** Splits requests at any byte, as a network does, and returns the rest. The node reads the beginning while it serves the other. */
+    private String sendBeginning(String requests, Actor sender, Actor other) throws IOException {
+        int split = random.nextInt(requests.length());
+        sender.write(requests.substring(0, split));
+        other.send(often(1));
+        other.await();
+        return requests.substring(split);
+    }
+
+    /** Plays rounds of single lines. Pipelines leave the code cold that runs once for each read, write, or turn of an event loop. */
+    void playUnpipelined(int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            for (int line = 0; line < UNPIPELINED_LINES; line++) {
+                Actor client = clients.get(line % CLIENTS);
+                client.send(often(1));
+                client.await();
+            }
+            rest.take();
         }
     }
 

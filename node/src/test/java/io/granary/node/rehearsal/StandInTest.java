@@ -10,7 +10,11 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class StandInTest {
@@ -26,6 +30,24 @@ class StandInTest {
             assertThat(stranger.request("SET", "key", "value").reply()).contains("NOAUTH");
             assertThat(standIn.ask("CONFIG GET bind")).contains("\r\n127.0.0.1\r\n");
             assertThat(standIn.ask("CONFIG GET cluster-bus-secret")).contains("a-secret-of-the-test");
+        }
+    }
+
+    @Test
+    void aRehearsalHasEnoughReadsForC2ToCompileTheNetworkCode() throws IOException {
+        Matcher flag = Pattern.compile("Tier2InvokeNotifyFreqLog=(\\d+)").matcher(Files.readString(Path.of("../bin/granary-server")));
+        assertThat(flag.find()).isTrue();
+        int rounds = 10;
+        try (StandIn standIn = standIn(); Cast cast = new Cast(Script.read(), standIn::open, () -> { })) {
+            standIn.order("CLUSTER ADDSLOTSRANGE 0 16383");
+            await().until(() -> standIn.ask("SET a b").startsWith("+OK"));
+            cast.enter();
+            standIn.order("CONFIG RESETSTAT");
+
+            cast.playUnpipelined(rounds);
+
+            long reads = Long.parseLong(standIn.field("INFO stats", "total_reads_processed:"));
+            assertThat(reads * Rehearsal.Length.USUAL.rounds() / rounds).isGreaterThan(2L << Integer.parseInt(flag.group(1)));
         }
     }
 

@@ -35,6 +35,9 @@ public final class AotTraining {
     private static final int BATCH = 500;
     private static final int ROUNDS_WHILE_SYNCING = 20;
     private static final String VALUE = "v".repeat(64);
+    /** More than the send buffer of a socket holds. */
+    private static final int LARGE_VALUE_BYTES = 8 << 20;
+    private static final int LARGE_REPLIES = 4;
     /** For each step. On a busy machine, one takes more than a minute. */
     private static final int SECONDS = 300;
     private static final int ASK_TIMEOUT_MS = 5000;
@@ -105,10 +108,20 @@ public final class AotTraining {
             if (!Deadline.inSeconds(SECONDS).await(() -> connection.text("INFO", "server").contains("rehearsing:0"))) {
                 throw new IOException("the rehearsal does not end");
             }
+            playFullSocket(connection);
             Cast.playAt(port, ROUNDS);
             connection.call("MEMORY", "PURGE");
             playReplica(connection, Address.local(port));
         }
+    }
+
+    /** Makes writes to a socket incomplete. Otherwise a node's first slow reader would deoptimize the code that sends all replies. */
+    private static void playFullSocket(Connection connection) throws IOException {
+        connection.call("SET", "large", "v".repeat(LARGE_VALUE_BYTES));
+        for (int i = 0; i < LARGE_REPLIES; i++) {
+            connection.call("GET", "large");
+        }
+        connection.call("DEL", "large");
     }
 
     /**
