@@ -150,11 +150,12 @@ final class DeliveryQueue implements Runnable {
         }
         long bytes = 0;
         for (int from = 0, to; from < batch.size(); from = to) {
-            to = endOfPiece(batch, from);
+            List<Subscriber> receivers = subscribers.of(batch.topic(from));
+            to = endOfPiece(batch, from, receivers);
             if (batch.message(from) == null) {
-                disconnect(batch.topic(from));
+                disconnect(batch.topic(from), receivers);
             } else {
-                send(batch, from, to, caller);
+                send(batch, from, to, receivers, caller);
             }
             for (int i = from; i < to; i++) {
                 if (batch.message(i) != null) {
@@ -175,24 +176,25 @@ final class DeliveryQueue implements Runnable {
     }
 
     /** Returns the end of the messages that can share a buffer with the one at {@code from}. */
-    private static int endOfPiece(MessageBatch batch, int from) {
+    private int endOfPiece(MessageBatch batch, int from, List<Subscriber> receivers) {
         Message first = batch.message(from);
         int to = from + 1;
         if (first == null || first.isShared()) {
             return to;
         }
-        int bytes = first.length();
-        while (to < batch.size() && batch.topic(to).equals(batch.topic(from)) && batch.message(to) != null
-                && !batch.message(to).isShared() && bytes < PIECE_BYTES) {
-            bytes += batch.message(to++).length();
+        int bytes = PushText.bytesMax(batch.topic(from), first);
+        while (to < batch.size() && bytes < PIECE_BYTES && batch.message(to) != null && !batch.message(to).isShared()
+                && (batch.topic(to).equals(batch.topic(to - 1)) || subscribers.are(receivers, batch.topic(to)))) {
+            bytes += PushText.bytesMax(batch.topic(to), batch.message(to));
+            to++;
         }
         return to;
     }
 
-    private void send(MessageBatch batch, int from, int to, @Nullable Subscriber caller) {
+    private void send(MessageBatch batch, int from, int to, List<Subscriber> receivers, @Nullable Subscriber caller) {
         ByteBuf resp2 = null;
         ByteBuf resp3 = null;
-        for (Subscriber subscriber : subscribers.of(batch.topic(from))) {
+        for (Subscriber subscriber : receivers) {
             ByteBuf text;
             if (subscriber.session().resp3()) {
                 resp3 = resp3 == null ? encode(subscriber, batch, from, to) : resp3;
@@ -227,11 +229,11 @@ final class DeliveryQueue implements Runnable {
     }
 
     /** Disconnects subscribers that have missed a message. They would not notice the loss otherwise. */
-    private void disconnect(Topic topic) {
+    private void disconnect(Topic topic, List<Subscriber> receivers) {
         lock.lock();
         missed.remove(topic);
         lock.unlock();
-        for (Subscriber subscriber : subscribers.of(topic)) {
+        for (Subscriber subscriber : receivers) {
             subscriber.session().pushes().tooSlow();
         }
     }

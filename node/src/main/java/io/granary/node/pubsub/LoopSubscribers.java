@@ -53,6 +53,19 @@ final class LoopSubscribers {
         return subscribers;
     }
 
+    /** Whether {@link #of} would return these subscribers. */
+    boolean are(List<Subscriber> expected, Topic topic) {
+        Roster roster = roster(topic.kind());
+        long each = roster.first(topic.name());
+        for (Subscriber subscriber : expected) {
+            if (each == NONE || subscriber(topic.kind(), each) != subscriber) {
+                return false;
+            }
+            each = roster.next(each);
+        }
+        return each == NONE;
+    }
+
     Subscriber subscriber(TopicKind kind, long subscription) {
         return Objects.requireNonNull(clients[(int) roster(kind).client(subscription)]);
     }

@@ -94,7 +94,8 @@ public final class PubSub {
     }
 
     DeliveryQueue queue(EventLoop loop) {
-        return queues.computeIfAbsent(loop, _ -> {
+        DeliveryQueue known = queues.get(loop);
+        return known != null ? known : queues.computeIfAbsent(loop, _ -> {
             lock.lock();
             DeliveryQueue queue = new DeliveryQueue(loop, queuesByNumber.size(), lock, backlog, memory);
             queuesByNumber.add(queue);
@@ -247,7 +248,11 @@ public final class PubSub {
 
     /** As {@link #subscribed}, but without the lock, so the topic may have no subscribers. {@link #post} looks it up anyway. */
     private @Nullable Topic candidate(TopicKind kind, ChannelName channel) {
-        return count(kind) == 0 ? null : topic(kind, channel.bytes());
+        if (count(kind) == 0) {
+            return null;
+        }
+        Name name = memory.name(channel.bytes());
+        return topics(kind).mayHave(name) ? new Topic(kind, name) : null;
     }
 
     /** The patterns that match a channel; none match a shard channel. */

@@ -147,6 +147,9 @@ public final class PubSubCommands {
 
     /** The names are copied one at a time. If the longest one cannot be, the command is refused before its first change. */
     private static void requireRoomForNames(NodeCall call) {
+        if (call.request().extent() <= HeapRoom.SHORT_REQUEST_BYTES) {
+            return;
+        }
         int longest = 0;
         for (int i = 1; i < call.argc(); i++) {
             if (call.request().length(i) > call.request().length(longest)) {

@@ -44,16 +44,24 @@ final class PushText {
         return out;
     }
 
-    /** Encodes the messages {@code from} to {@code to - 1} of a batch. All of them have copied texts and the same topic. */
+    /** Encodes the messages {@code from} to {@code to - 1} of a batch. All of them have copied texts. */
     static ByteBuf messages(ByteBufAllocator allocator, MessageBatch batch, int from, int to, boolean resp3) {
-        Topic topic = batch.topic(from);
         int bytes = 0;
         for (int i = from; i < to; i++) {
-            bytes += headBytes(topic, batch.message(i)) + batch.message(i).length();
+            bytes += bytesMax(batch.topic(i), batch.message(i));
         }
         ByteBuf out = allocator.directBuffer(bytes);
+        int headAt = 0;
+        int headBytes = 0;
         for (int i = from; i < to; i++) {
-            head(out, topic, batch.message(i), resp3);
+            if (i > from && batch.topic(i).kind() != TopicKind.PATTERN && batch.topic(i).equals(batch.topic(i - 1))) {
+                out.writeBytes(out, headAt, headBytes);
+            } else {
+                headAt = out.writerIndex();
+                head(out, batch.topic(i), batch.message(i), resp3);
+                headBytes = out.writerIndex() - headAt;
+            }
+            line(out, '$', batch.message(i).length());
             out.writeBytes(batch.message(i).copied());
             lineEnd(out);
         }
@@ -64,7 +72,13 @@ final class PushText {
     static ByteBuf message(ByteBufAllocator allocator, Topic topic, Message message, boolean resp3) {
         ByteBuf head = allocator.directBuffer(headBytes(topic, message));
         head(head, topic, message, resp3);
+        line(head, '$', message.length());
         return new CompositeByteBuf(allocator, true, 2).addComponents(true, head, message.shared());
+    }
+
+    /** An upper bound for the length of an encoded message. */
+    static int bytesMax(Topic topic, Message message) {
+        return headBytes(topic, message) + message.length();
     }
 
     private static int headBytes(Topic topic, Message message) {
@@ -72,14 +86,13 @@ final class PushText {
         return FRAME_BYTES + pattern + message.channel().bytes().length;
     }
 
-    /** All that stands before the text. */
+    /** All that stands before the text and its length. */
     private static void head(ByteBuf out, Topic topic, Message message, boolean resp3) {
         out.writeByte(resp3 ? '>' : '*').writeBytes(MESSAGE_STARTS.get(topic.kind().ordinal()));
         if (topic.kind() == TopicKind.PATTERN) {
             bulk(out, topic.name().bytes());
         }
         bulk(out, message.channel().bytes());
-        line(out, '$', message.length());
     }
 
     private static void bulk(ByteBuf out, byte[] bytes) {

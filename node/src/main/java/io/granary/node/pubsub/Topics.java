@@ -21,12 +21,16 @@ final class Topics {
 
     /** All event loops from this number on share a bit, which is never cleared. They ignore messages without subscribers. */
     private static final int SHARED_BIT = Long.SIZE - 1;
+    private static final int HASH_GROUPS = 1 << 14;
 
     private final TopicKind kind;
     private final TableMemory memory;
     private final NameTable table;
     /** The first of the topics that can match keyspace events. */
     private long firstOfEvents;
+    /** A counting filter: the number of topics for each group of hashes. Empty until the first subscription. */
+    private int[] groupSizes = {};
+    /** Written after {@link #groupSizes}, which it publishes. */
     private volatile int size;
 
     Topics(TopicKind kind, TableMemory memory) {
@@ -40,6 +44,15 @@ final class Topics {
         return size;
     }
 
+    /** False if a topic certainly has no subscribers. It needs no lock, and is useful up to some ten thousand topics. */
+    boolean mayHave(Name name) {
+        return size > 0 && groupSizes[group(name)] > 0;
+    }
+
+    private static int group(Name name) {
+        return name.hashCode() & (HASH_GROUPS - 1);
+    }
+
     int subscribers(Name name) {
         long cell = table.find(name);
         return cell == NONE ? 0 : memory.getInt(cell + SUBSCRIBERS);
@@ -47,7 +60,11 @@ final class Topics {
 
     /** Counts a new subscriber. Returns whether the node's interest in keyspace events has changed. */
     boolean join(Name name, int loop) {
+        if (groupSizes.length == 0) {
+            groupSizes = new int[HASH_GROUPS];
+        }
         long cell = table.findOrAdd(name);
+        groupSizes[group(name)] += table.size() - size;
         size = table.size();
         memory.setLong(cell + LOOPS, memory.getLong(cell + LOOPS) | bit(loop));
         boolean ofEvents = memory.addInt(cell + SUBSCRIBERS, 1) == 1 && EventInterest.isOf(kind, name.bytes());
@@ -71,6 +88,7 @@ final class Topics {
             firstOfEvents = OF_EVENTS.remove(memory, firstOfEvents, cell);
         }
         table.remove(cell);
+        groupSizes[group(name)]--;
         size = table.size();
         return ofEvents;
     }

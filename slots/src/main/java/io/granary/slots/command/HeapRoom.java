@@ -5,6 +5,8 @@ import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.roster.PackedNames;
+import java.util.function.IntUnaryOperator;
 
 /** What a command calls before it puts much on the Java heap. Each method throws the error for the client if there is no room. */
 public final class HeapRoom {
@@ -12,7 +14,7 @@ public final class HeapRoom {
     private static final CommandException FULL = new CommandException("OOM the Java heap has no room for this request. " + JavaHeap.ADVICE);
 
     /** The arguments of a shorter request are copied without a measurement. */
-    private static final int SHORT_REQUEST_BYTES = 1024;
+    public static final int SHORT_REQUEST_BYTES = 1024;
 
     /** A smaller allocation does not ask the budget of the process, and a share asks once for so many bytes. */
     private static final long SMALL_BYTES = 1 << 20;
@@ -60,6 +62,14 @@ public final class HeapRoom {
         if (!share.take(bytes)) {
             throw share.taken() + bytes > share.bytes() ? new CommandException(share.refusal()) : FULL;
         }
+    }
+
+    /** A copy of so many arguments, for a command that keeps them. The function gives the position of each in the request. */
+    public static PackedNames pack(Request request, int count, IntUnaryOperator arguments) {
+        if (request.extent() > SHORT_REQUEST_BYTES) {
+            require(request.extent());
+        }
+        return new PackedNames(count, i -> request.length(arguments.applyAsInt(i)), i -> copy(request, arguments.applyAsInt(i)));
     }
 
     /** A copy of an argument, for a command that keeps any number of them. */
