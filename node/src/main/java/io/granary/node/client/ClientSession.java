@@ -288,6 +288,11 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return context().channel().isActive();
     }
 
+    /** Whether this is an ordinary client that waits for nothing. */
+    public boolean isAtRest() {
+        return !suspension.suspended() && follower() == null && !ofPrimary();
+    }
+
     /** Whether the client has closed its side of the connection, or the whole connection. */
     public boolean hasClosedInput() {
         return lastRequests.begun();

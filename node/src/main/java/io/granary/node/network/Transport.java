@@ -1,9 +1,11 @@
 package io.granary.node.network;
 
+import io.granary.node.client.ClientSession;
 import io.granary.node.system.ClosingEventLoops;
 import io.granary.node.system.EpollHandler;
 import io.granary.node.system.NioEventLoops;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -98,7 +100,7 @@ public enum Transport {
 
     EventLoopGroup eventLoops(int count, ThreadFactory threads) {
         return switch (this) {
-            case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new));
+            case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new, Transport::mayCloseLater));
             case IO_URING -> eventLoops(count, threads, BufferRing.ioHandlerFactory());
             case KQUEUE -> eventLoops(count, threads, KQueueIoHandler.newFactory());
             case NIO -> NioEventLoops.of(count, threads);
@@ -107,6 +109,11 @@ public enum Transport {
 
     private static EventLoopGroup eventLoops(int count, ThreadFactory threads, IoHandlerFactory handlers) {
         return new ClosingEventLoops(count, threads, handlers);
+    }
+
+    /** A client that waits must end at once. Otherwise it could still pop a job, which would be lost. */
+    private static boolean mayCloseLater(Channel connection) {
+        return connection.pipeline().last() instanceof ClientSession session && session.isAtRest();
     }
 
     /** Sets what the connections of clients need with this transport. */

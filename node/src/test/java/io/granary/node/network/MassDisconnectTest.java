@@ -1,0 +1,59 @@
+package io.granary.node.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** A crowd hangs up, and then another client sends a request. The event loop finds all of this at once. */
+@EnabledOnOs(OS.LINUX)
+class MassDisconnectTest {
+
+    private static final int CROWD = 200;
+
+    private final TestNode node = TestNode.start("--io-threads", "1", "--io-transport", "epoll");
+    private final Connection other = node.connect();
+    private final List<Connection> crowd = Stream.generate(node::connect).limit(CROWD).toList();
+
+    @AfterEach
+    void close() {
+        crowd.forEach(Connection::close);
+        other.close();
+        node.close();
+    }
+
+    @Test
+    void theRequestDoesNotWaitForAllHangUps() {
+        crowd.forEach(client -> client.cli("PING"));
+        assertThat(afterHangUps("CLIENT", "LIST").lines().count()).isGreaterThan(CROWD / 2);
+        await().until(() -> other.request("CLIENT", "LIST").frame().text().lines().count() == 1);
+    }
+
+    @Test
+    void noWorkerThatHasHungUpGetsAJob() {
+        crowd.forEach(worker -> worker.request("BLPOP", "jobs", "0"));
+        await().until(() -> other.cli("INFO", "clients").contains("blocked_clients:" + CROWD));
+        assertThat(afterHangUps("RPUSH", "jobs", "job")).isEqualTo("1");
+        assertThat(other.cli("LLEN", "jobs")).isEqualTo("(integer) 1");
+    }
+
+    private String afterHangUps(String... request) {
+        // Epoll keeps the socket of the latest request at the front of its queue until the next turn.
+        try (Connection latest = node.connect()) {
+            latest.cli("PING");
+            latest.cli("PING");
+            node.whileOccupied(() -> {
+                crowd.forEach(Connection::close);
+                other.request(request);
+            });
+        }
+        return other.frame().text();
+    }
+}
