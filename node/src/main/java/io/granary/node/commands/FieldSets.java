@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.roster.PackedNames;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.nio.ByteBuffer;
@@ -21,11 +22,10 @@ final class FieldSets {
     private static final AttributeKey<FieldSets> KEY = AttributeKey.valueOf(FieldSets.class, "prepared");
     private static final long OVERHEAD_BYTES = 128;
 
-    /** The fields in the order in which a hash gets them. They share one array, so their number does not lengthen GC pauses. */
+    /** The fields in the order in which a hash gets them. */
     static final class FieldSet {
 
-        private final byte[] names;
-        private final int[] starts;
+        private final PackedNames names;
         private final int[] arguments;
 
         /** @param arguments for each field, its position in the request, counted from {@code first} */
@@ -33,13 +33,7 @@ final class FieldSets {
             this.arguments = arguments;
             long length = Arrays.stream(arguments).mapToLong(i -> request.length(first + i)).sum();
             HeapRoom.requireWithin(HeapLimit.FIELD_SETS, length);
-            HeapRoom.require(length);
-            ByteBuffer packed = ByteBuffer.allocate(Math.toIntExact(length));
-            starts = new int[arguments.length + 1];
-            for (int i = 0; i < arguments.length; i++) {
-                starts[i + 1] = packed.put(request.toBytes(first + arguments[i])).position();
-            }
-            names = packed.array();
+            names = HeapRoom.pack(request, arguments.length, i -> first + arguments[i]);
         }
 
         int size() {
@@ -47,7 +41,7 @@ final class FieldSets {
         }
 
         byte[] field(int i) {
-            return Arrays.copyOfRange(names, starts[i], starts[i + 1]);
+            return names.get(i);
         }
 
         /** The position of a field's value among the values of a request. */
@@ -56,7 +50,7 @@ final class FieldSets {
         }
 
         private long bytes(ByteBuffer name) {
-            return OVERHEAD_BYTES * (1 + size()) + name.remaining() + names.length;
+            return OVERHEAD_BYTES * (1 + size()) + name.remaining() + names.length();
         }
     }
 

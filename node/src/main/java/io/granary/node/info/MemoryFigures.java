@@ -44,7 +44,7 @@ public final class MemoryFigures {
      * @param data records and tables, exactly as allocated
      * @param flushed the keys that UNDO FLUSHALL can bring back
      * @param snapshot old parts of large values that a running snapshot still needs
-     * @param clientTables subscriptions and watched keys
+     * @param clientTables subscriptions, tracking prefixes, and watched or awaited keys
      * @param committed pages that hold any of these four
      * @param retained free pages that the system has not got back yet
      * @param resident the whole process, the JVM included

@@ -15,7 +15,7 @@ public enum MemoryPart {
     LOG,
     /** Records and changes that wait for the target of a slot move. */
     MOVES,
-    /** Subscriptions and watched keys. New ones are refused if there is no room. */
+    /** Subscriptions, tracking prefixes, and watched or awaited keys. New ones are refused if there is no room. */
     TABLES,
     /** Requests, transactions and replies. */
     CLIENTS;

@@ -1,16 +1,19 @@
 package io.granary.node.tracking;
 
 import io.granary.node.client.ClientSession;
-import io.granary.slots.command.LiteralIndex;
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.roster.TableMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -21,36 +24,54 @@ import org.jspecify.annotations.Nullable;
  */
 final class Broadcasts {
 
-    private final Map<byte[], Prefix> prefixes = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final LiteralIndex<Prefix> index = new LiteralIndex<>();
-    /** The prefixes with changes that were not sent yet, in the order in which Redis sends them. */
-    private final Set<byte[]> untold = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
+    private final PrefixTable prefixes;
+    private final Map<Long, TrackedClient> clients = new ConcurrentHashMap<>();
+    /** The prefixes with changes that were not sent yet, in the order in which Redis sends them. Guarded by itself. */
+    private final SortedMap<byte[], PrefixChanges> untold = new TreeMap<>(Arrays::compareUnsigned);
     private final AtomicBoolean ordered = new AtomicBoolean();
     private final AtomicLong changes = new AtomicLong();
     /** The number of changes that were already sent to the clients. */
     private volatile long told;
+    /** Sends the changes that no client has made. */
+    private volatile @Nullable Executor loop;
+
+    Broadcasts(TableMemory memory) {
+        prefixes = new PrefixTable(memory);
+    }
 
     /** How many prefixes there are. */
     int size() {
         return prefixes.size();
     }
 
-    synchronized void join(TrackedClient client, byte[] text) {
-        Prefix prefix = prefixes.get(text);
-        if (prefix == null) {
-            prefix = new Prefix(text);
-            prefixes.put(text, prefix);
-            index.add(prefix, List.of(text));
+    /** Adds prefixes of a client. If there is no memory, it throws and adds none. */
+    synchronized void join(TrackedClient client, List<byte[]> wanted) {
+        long id = client.session().id();
+        List<byte[]> added = new ArrayList<>();
+        try {
+            for (byte[] prefix : wanted) {
+                if (prefixes.add(prefix, id)) {
+                    added.add(prefix);
+                }
+            }
+        } catch (MemoryExhaustedException full) {
+            added.forEach(prefix -> prefixes.remove(prefix, id));
+            throw full;
         }
-        prefix.add(client);
+        clients.put(id, client);
+        loop = client.session().channel().eventLoop();
     }
 
-    synchronized void leave(TrackedClient client, byte[] text) {
-        Prefix prefix = prefixes.get(text);
-        if (prefix != null && prefix.remove(client)) {
-            prefixes.remove(text);
-            index.remove(prefix);
+    synchronized void leave(TrackedClient client) {
+        long id = client.session().id();
+        for (byte[] prefix : client.options().prefixes()) {
+            if (prefixes.remove(prefix, id)) {
+                synchronized (untold) {
+                    untold.remove(prefix);
+                }
+            }
         }
+        clients.remove(id);
     }
 
     /**
@@ -59,22 +80,20 @@ final class Broadcasts {
      * @param author the client whose command has changed it, or null
      */
     void changed(MemorySegment key, long offset, int length, @Nullable ClientSession author) {
-        byte[] name = null;
-        TrackedClient some = null;
-        for (Prefix prefix : index.candidates(key, offset, length)) {
-            if (prefix.matches(key, offset, length)) {
-                name = name == null ? key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE) : name;
-                prefix.changed(name, author);
-                untold.add(prefix.text());
-                TrackedClient client = prefix.any();
-                some = client == null ? some : client;
+        List<byte[]> matching = prefixes.matching(key, offset, length);
+        Executor sender = author == null ? loop : author.channel().eventLoop();
+        if (matching.isEmpty() || sender == null) {
+            return;
+        }
+        byte[] name = key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE);
+        synchronized (untold) {
+            for (byte[] prefix : matching) {
+                untold.computeIfAbsent(prefix, _ -> new PrefixChanges()).add(name, author);
             }
         }
-        if (some != null) {
-            changes.incrementAndGet();
-        }
-        if (some != null && ordered.compareAndSet(false, true)) {
-            (author == null ? some.session() : author).channel().eventLoop().execute(this::tell);
+        changes.incrementAndGet();
+        if (ordered.compareAndSet(false, true)) {
+            sender.execute(this::tell);
         }
     }
 
@@ -88,20 +107,19 @@ final class Broadcasts {
     private synchronized void tell() {
         ordered.set(false);
         long known = changes.get();
-        for (Iterator<byte[]> texts = untold.iterator(); texts.hasNext(); ) {
-            byte[] text = texts.next();
-            // A change that comes after this removal adds the prefix again.
-            texts.remove();
-            Prefix prefix = prefixes.get(text);
-            if (prefix != null) {
-                prefix.tell();
-            }
+        SortedMap<byte[], PrefixChanges> taken;
+        synchronized (untold) {
+            taken = new TreeMap<>(untold);
+            untold.clear();
         }
+        taken.forEach((prefix, keys) -> keys.tell(prefixes.clients(prefix).stream().map(clients::get).filter(Objects::nonNull).toList()));
         told = known;
     }
 
     /** Drops all recorded changes, because the clients were told to drop all keys. */
     void forget() {
-        prefixes.values().forEach(Prefix::forget);
+        synchronized (untold) {
+            untold.clear();
+        }
     }
 }

@@ -34,7 +34,7 @@ public final class Tracking implements KeyEventListener {
     private final ClientRegistry registry;
     private final LongSetting keysMax;
     private final TrackingTable table;
-    private final Broadcasts broadcasts = new Broadcasts();
+    private final Broadcasts broadcasts;
     private final AtomicLong pendingBytes = new AtomicLong();
     private final long pendingBytesMax;
     private int clients;
@@ -45,6 +45,7 @@ public final class Tracking implements KeyEventListener {
         this.keysMax = keysMax;
         pendingBytesMax = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
         table = new TrackingTable(keyspace);
+        broadcasts = new Broadcasts(keyspace.clientTables());
         keyspace.onFlush(database -> {
             int server = keyspace.numbers().standaloneServer(database);
             if (server >= 0) {
@@ -60,17 +61,18 @@ public final class Tracking implements KeyEventListener {
 
     /** Starts to track keys for a client, or changes its options. On the client's event loop. */
     void begin(ClientSession session, TrackingOptions options) {
-        TrackedClient client = of(session);
-        TrackingOptions merged = options.with(client == null ? List.of() : client.options().prefixes());
-        if (client == null) {
-            client = new TrackedClient(this, session, merged, new Invalidations(pendingBytes, pendingBytesMax));
+        TrackedClient known = of(session);
+        TrackingOptions merged = options.with(known == null ? List.of() : known.options().prefixes());
+        TrackedClient client = known != null ? known
+                : new TrackedClient(this, session, merged, new Invalidations(pendingBytes, pendingBytesMax));
+        if (merged.broadcast()) {
+            broadcasts.join(client, merged.prefixes());
+        }
+        if (known == null) {
             session.tracking(client);
             countOneMore();
         } else {
             client.options(merged);
-        }
-        for (byte[] prefix : merged.prefixes()) {
-            broadcasts.join(client, prefix);
         }
     }
 
@@ -81,7 +83,9 @@ public final class Tracking implements KeyEventListener {
     }
 
     void end(TrackedClient client) {
-        client.options().prefixes().forEach(prefix -> broadcasts.leave(client, prefix));
+        if (client.isBroadcast()) {
+            broadcasts.leave(client);
+        }
         synchronized (this) {
             if (--clients == 0) {
                 keyspace.events().remove(this);

@@ -3,6 +3,7 @@ package io.granary.node.tracking;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.roster.PackedNames;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 record TrackingOptions(
         long redirect, boolean broadcast, boolean optIn, boolean optOut, boolean noLoop, List<byte[]> prefixes) {
 
+    /** What a prefix takes beside its bytes while the command runs, about. */
+    private static final int PREFIX_BYTES = 128;
+
     /** Reads what stands behind ON or OFF. */
     static TrackingOptions parse(SlotCall call, LongPredicate isConnected) {
         long redirect = 0;
@@ -37,9 +41,7 @@ record TrackingOptions(
             if (option.equals("REDIRECT") && more) {
                 redirect = redirect(call, ++i, redirect, isConnected);
             } else if (option.equals("PREFIX") && more) {
-                // A client can add prefixes again and again, so even a short one needs room.
-                HeapRoom.require(call.request().length(++i));
-                prefixes.add(call.request().toBytes(i));
+                prefixes.add(HeapRoom.copy(call.request(), ++i));
             } else {
                 switch (option) {
                     case "BCAST" -> broadcast = true;
@@ -83,7 +85,17 @@ record TrackingOptions(
             throw Errors.err("You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling"
                     + " it with a different mode.");
         }
-        checkOverlaps(before == null ? List.of() : before.prefixes);
+        if (broadcast) {
+            List<byte[]> existing = before == null ? List.of() : before.prefixes;
+            requireRoom(existing);
+            checkOverlaps(existing);
+        }
+    }
+
+    /** The command unpacks the earlier prefixes, sorts them with the new ones, and packs all into one array. */
+    private void requireRoom(List<byte[]> existing) {
+        long bytes = Stream.concat(existing.stream(), prefixes.stream()).mapToLong(prefix -> PREFIX_BYTES + 2L * prefix.length).sum();
+        HeapRoom.require(bytes / 2 < Integer.MAX_VALUE ? bytes : Long.MAX_VALUE);
     }
 
     private void checkOverlaps(List<byte[]> existing) {
@@ -134,14 +146,9 @@ record TrackingOptions(
 
     /** Returns these options with the client's earlier prefixes added. */
     TrackingOptions with(List<byte[]> earlier) {
-        List<byte[]> all = new ArrayList<>(earlier);
-        List<byte[]> added = broadcast && prefixes.isEmpty() ? List.of(new byte[0]) : prefixes;
-        for (byte[] prefix : added) {
-            if (all.stream().noneMatch(known -> Arrays.equals(known, prefix))) {
-                all.add(prefix);
-            }
-        }
-        all.sort(Arrays::compareUnsigned);
-        return new TrackingOptions(redirect, broadcast, optIn, optOut, noLoop, List.copyOf(all));
+        Set<byte[]> all = new TreeSet<>(Arrays::compareUnsigned);
+        all.addAll(earlier);
+        all.addAll(broadcast && prefixes.isEmpty() ? List.of(new byte[0]) : prefixes);
+        return new TrackingOptions(redirect, broadcast, optIn, optOut, noLoop, PackedNames.of(List.copyOf(all)));
     }
 }

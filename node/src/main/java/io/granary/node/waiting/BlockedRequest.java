@@ -25,10 +25,10 @@ import io.granary.slots.keyspace.Demand;
 import io.granary.slots.keyspace.KeyWaiter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.roster.PackedNames;
 import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
-    /** What the wait for a key takes on the heap beside the name, about, in bytes. */
-    private static final long KEY_BYTES = 448;
+    /** What the wait for a key takes beside the name, about, in bytes. Most of it is off-heap. */
+    private static final long KEY_BYTES = 192;
     private static final int FEW_KEYS = 16;
 
     private final BlockedRequests all;
@@ -51,7 +51,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     private final KeyWait wait;
     private final Command<NodeCall> command;
     private final CommandQueue copy = new CommandQueue();
-    private final List<ByteBuffer> keys;
+    private final PackedNames keys;
     private final Demand demand;
     private final int database;
     private final int slot;
@@ -87,12 +87,16 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         if (count > FEW_KEYS) {
             HeapRoom.require(count * KEY_BYTES + request.extent());
         }
-        keys = new ArrayList<>(count);
-        for (int key = wait.firstKey(); key < wait.behindKeys(); key++) {
-            keys.add(ByteBuffer.wrap(HeapRoom.copy(request, key)));
-        }
+        keys = HeapRoom.pack(request, count, i -> wait.firstKey() + i);
         demand = new Demand(wait.type(), wait.endsWithoutValue(), wait.terms(), keys);
         copy.add(command, request, slot, session.channel().alloc(), Long.MAX_VALUE);
+        try {
+            // before the client is blocked, because it may still get an error
+            services.keyspace().store(database, slot).clients().await(this, services.keyspace().clientTables());
+        } catch (MemoryExhaustedException full) {
+            copy.clear();
+            throw full;
+        }
         client = session.suspension().block(wait.timeoutMs(), this);
     }
 
@@ -139,7 +143,6 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     private void enter() {
         all.add(this);
-        ofKeys().await(this);
         inLine = true;
         lineIsDueAt(wait.againAtMs());
     }
@@ -191,7 +194,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     }
 
     @Override
-    public List<ByteBuffer> keys() {
+    public PackedNames keys() {
         return keys;
     }
 

@@ -3,12 +3,14 @@ package io.granary.node.limits;
 import static io.granary.node.limits.Requests.each;
 import static io.granary.node.limits.Requests.reply;
 import static io.granary.node.limits.Requests.words;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
@@ -60,12 +62,36 @@ final class LiveHeapTest {
             keep(client, command, form, NAMES / 10);
             Map<String, Long> before = node.liveObjects();
             keep(client, command, form, NAMES);
-            Map<String, Long> growth = new TreeMap<>(node.liveObjects());
-            assertThat(growth).containsKey(String.class.getName());
-            before.forEach((type, objects) -> growth.merge(type, -objects, Long::sum));
-            growth.values().removeIf(objects -> objects == 0);
-            assertThat(growth.values().stream().mapToLong(Long::longValue).sum()).as("new objects: %s", growth).isLessThan(NAMES / 5);
+            assertFewNewObjects(before);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"BLPOP, key:#, '', 0", "XREAD BLOCK 0 STREAMS, key:#, $, ''", "CLIENT TRACKING ON BCAST, PREFIX #:, '', ''"})
+    void anAwaitedKeyOrAPrefixIsNoObject(String command, String form, String id, String timeout) throws IOException {
+        Map<String, Long> before = Map.of();
+        // The first use loads classes.
+        for (int count : List.of(NAMES / 10, NAMES)) {
+            try (Connection client = node.connect()) {
+                String names = each(count, i -> form.replace("#", Integer.toString(i))).collect(joining(" "));
+                client.request(String.join(" ", command, names, (id + " ").repeat(count), timeout).strip().split(" +", -1));
+                await().until(() -> reply(operator, "INFO").text().matches("(?s).*total_(blocking_keys|prefixes):" + count + "\r.*"));
+                if (before.isEmpty()) {
+                    before = node.liveObjects();
+                } else {
+                    assertFewNewObjects(before);
+                }
+            }
+        }
+    }
+
+    private void assertFewNewObjects(Map<String, Long> before) throws IOException {
+        Map<String, Long> growth = new TreeMap<>(node.liveObjects());
+        assertThat(growth).containsKey(String.class.getName());
+        before.forEach((type, objects) -> growth.merge(type, -objects, Long::sum));
+        growth.values().removeIf(objects -> objects == 0);
+        // Less than one object per name. A class that the node loads in between has been seen to add 4,100 objects, once.
+        assertThat(growth.values().stream().mapToLong(Long::longValue).sum()).as("new objects: %s", growth).isLessThan(NAMES / 2);
     }
 
     @ParameterizedTest

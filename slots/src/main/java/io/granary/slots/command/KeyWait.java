@@ -4,7 +4,6 @@ import io.granary.resp.Request;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.DoubleParser;
 import java.math.BigDecimal;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +21,18 @@ import org.jspecify.annotations.Nullable;
  * @param terms what decides beside the keys whether {@code again} finds data, or null. If a client finds none, the clients with equal
  *     terms and keys do not try
  * @param againAtMs for a wait with terms: unix time at which {@code again} runs even if no key has changed; 0 for never
- * @param resolved what arguments meant when the client was blocked, if they would mean something else later
+ * @param resolved the arguments as they were meant when the client was blocked; {@code $} would mean something else later
  */
 public record KeyWait(
         int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, boolean endsWithoutValue,
-        @Nullable Object terms, long againAtMs, Map<Integer, byte[]> resolved) {
+        @Nullable Object terms, long againAtMs, Arguments resolved) {
+
+    /** Copies an argument of the blocked request. */
+    @FunctionalInterface
+    public interface Arguments {
+
+        byte[] copy(Request request, int argument);
+    }
 
     private static final double MS_PER_SECOND = 1000;
     private static final int LONG_DOUBLE_EXPONENT_MAX = 4932;
@@ -34,15 +40,14 @@ public record KeyWait(
 
     /** As the other constructor, for a request that always means the same, and a client that continues to wait when a key is removed. */
     public KeyWait(int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again) {
-        this(firstKey, behindKeys, type, timeoutMs, again, false, null, 0, Map.of());
+        this(firstKey, behindKeys, type, timeoutMs, again, false, null, 0, Request::toBytes);
     }
 
     /** The arguments with which the client can be blocked again, as if it had been all the time. */
     public byte[][] arguments(Request request) {
         byte[][] arguments = new byte[request.count()][];
         for (int i = 0; i < arguments.length; i++) {
-            byte[] meant = resolved.get(i);
-            arguments[i] = meant == null ? request.toBytes(i) : meant;
+            arguments[i] = resolved.copy(request, i);
         }
         return arguments;
     }

@@ -54,14 +54,13 @@ public final class ClientsOfKeys {
 
     // -- clients that wait for keys
 
-    /** Adds a client behind all other clients that wait for its keys. */
-    public void await(KeyWaiter waiter) {
-        if (waiting == null) {
-            waiting = new BlockingKeys();
-        }
-        int keys = waiting.keys();
-        int keysWithoutValue = waiting.keysWithoutValue();
-        waiting.add(waiter);
+    /** Adds a client behind all other clients that wait for its keys. If there is no memory, it throws and changes nothing. */
+    public void await(KeyWaiter waiter, TableMemory memory) {
+        BlockingKeys all = waiting == null ? new BlockingKeys(memory) : waiting;
+        int keys = all.keys();
+        int keysWithoutValue = all.keysWithoutValue();
+        all.add(waiter);
+        waiting = all;
         database.stats.awaited(waiting.keys() - keys, waiting.keysWithoutValue() - keysWithoutValue);
     }
 
@@ -81,14 +80,14 @@ public final class ClientsOfKeys {
     /** Makes the clients that wait for a key look at it again. */
     public void wake(MemorySegment key, long offset, int length) {
         if (waiting != null && length <= WatchedKeys.KEY_BYTES_MAX) {
-            wake(ByteBuffer.wrap(key.asSlice(offset, length).toArray(BYTE)));
+            wake(key.asSlice(offset, length).toArray(BYTE));
         }
     }
 
-    /** As the other method, for a name that wraps a whole array. */
-    public void wake(ByteBuffer key) {
+    /** As the other method, for a name on the heap. */
+    public void wake(byte[] key) {
         if (waiting != null && waiting.holds(key)) {
-            database.ready(store, key);
+            database.ready(store, ByteBuffer.wrap(key));
         }
     }
 
@@ -108,7 +107,7 @@ public final class ClientsOfKeys {
     void waiting(@Nullable BlockingKeys others) {
         waiting = others;
         if (others != null) {
-            others.forEachKey(key -> database.ready(store, key));
+            others.forEachKey(key -> database.ready(store, ByteBuffer.wrap(key)));
         }
     }
 
@@ -129,7 +128,7 @@ public final class ClientsOfKeys {
                     watched = null;
                 }
             }
-            wake(ByteBuffer.wrap(bytes));
+            wake(bytes);
         }
     }
 
@@ -144,7 +143,7 @@ public final class ClientsOfKeys {
             if (watched != null) {
                 watched.touched(key, KeyState.LIVE, KeyState.ABSENT);
             }
-            wake(ByteBuffer.wrap(key));
+            wake(key);
         }
     }
 
@@ -154,7 +153,7 @@ public final class ClientsOfKeys {
             watched.touchedAll(this::state, _ -> KeyState.ABSENT);
         }
         if (waiting != null) {
-            waiting.forEachKey(key -> database.ready(store, key));
+            waiting.forEachKey(key -> database.ready(store, ByteBuffer.wrap(key)));
         }
     }
 

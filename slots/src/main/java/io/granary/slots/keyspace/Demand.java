@@ -1,7 +1,6 @@
 package io.granary.slots.keyspace;
 
-import java.nio.ByteBuffer;
-import java.util.List;
+import io.granary.slots.roster.PackedNames;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +10,8 @@ public final class Demand {
     private final ValueType type;
     private final boolean endsWithoutValue;
     private final @Nullable Object terms;
-    private final List<ByteBuffer> keys;
+    /** The keys that all clients with this demand wait for. Empty without terms. */
+    private final PackedNames keys;
     /** Computed once, because a client may wait for thousands of keys. */
     private final int hash;
 
@@ -21,11 +21,11 @@ public final class Demand {
      *     client finds data, such as its consumer group
      * @param keys all keys of the client
      */
-    public Demand(ValueType type, boolean endsWithoutValue, @Nullable Object terms, List<ByteBuffer> keys) {
+    public Demand(ValueType type, boolean endsWithoutValue, @Nullable Object terms, PackedNames keys) {
         this.type = type;
         this.endsWithoutValue = endsWithoutValue;
         this.terms = terms;
-        this.keys = terms == null ? List.of() : keys;
+        this.keys = terms == null ? PackedNames.EMPTY : keys;
         hash = Objects.hash(type.code, terms, this.keys);
     }
 
@@ -40,11 +40,6 @@ public final class Demand {
     /** Whether no client with this demand finds data if one of them has found none. */
     boolean hasTerms() {
         return terms != null;
-    }
-
-    /** The keys that all clients with this demand wait for. Empty without terms. */
-    List<ByteBuffer> keys() {
-        return keys;
     }
 
     @Override

@@ -26,6 +26,11 @@ public enum HeapLimit {
         return bytes;
     }
 
+    /** Subscriptions and watched keys are off-heap. Only their limits derive from the heap. */
+    boolean isOnHeap() {
+        return this != SUBSCRIPTIONS && this != WATCHED_KEYS;
+    }
+
     /** The error for a client that needs more. */
     public String refusal() {
         return "OOM " + subject + " may take " + bytes + " bytes, which is 1/" + partsOfHeap + " of the Java heap. " + JavaHeap.ADVICE;

@@ -45,7 +45,7 @@ public final class HeapShare {
     }
 
     private boolean heapHasRoom(long part) {
-        if (unmeasured.addAndGet(part) > UNMEASURED_BYTES_MAX) {
+        if (limit.isOnHeap() && unmeasured.addAndGet(part) > UNMEASURED_BYTES_MAX) {
             if (!JavaHeap.hasRoom(part)) {
                 return false;
             }

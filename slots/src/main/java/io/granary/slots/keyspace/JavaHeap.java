@@ -14,6 +14,9 @@ import java.util.List;
  * and only the garbage collector knows how much a script keeps. So this class measures. Objects that stay alive end up in the old
  * generation. If it is too full, the class runs a collection, and measures again. The rest of the old generation and the young one are the
  * reserve for all that threads allocate between two measurements. From any thread.
+ *
+ * <p>That collection is the last step before an error, and may run under a slot's lock. A server collects ordinary
+ * garbage much earlier, on a thread without locks ({@code IdleMemory}).
  */
 public final class JavaHeap {
 

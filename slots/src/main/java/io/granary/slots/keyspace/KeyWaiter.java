@@ -1,13 +1,12 @@
 package io.granary.slots.keyspace;
 
-import java.nio.ByteBuffer;
-import java.util.List;
+import io.granary.slots.roster.PackedNames;
 
 /** A client that waits until a key has data for it: BLPOP and similar commands. The results of its methods never change. */
 public interface KeyWaiter {
 
     /** The keys that the client waits for. They belong to one store. */
-    List<ByteBuffer> keys();
+    PackedNames keys();
 
     Demand demand();
 }

@@ -133,7 +133,7 @@ public final class Keyspace implements AutoCloseable {
         return heapShare;
     }
 
-    /** The memory of subscriptions and watched keys. It is in the region of the data, but not in {@link #usedMemory}. */
+    /** The memory of the names that clients register. It is in the region of the data, but not in {@link #usedMemory}. */
     public TableMemory clientTables() {
         return clientTables;
     }

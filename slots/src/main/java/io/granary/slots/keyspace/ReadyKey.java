@@ -22,7 +22,7 @@ public record ReadyKey(SlotStore store, ByteBuffer name) {
             try (Arena arena = Arena.ofConfined()) {
                 MemorySegment key = arena.allocateFrom(ValueLayout.JAVA_BYTE, name.array());
                 long hash = store.hashOf(key, 0, name.capacity());
-                waiting.serve(name, demand -> concerns(store.find(key, 0, name.capacity(), hash), demand, nowMs), waitsOn);
+                waiting.serve(name.array(), demand -> concerns(store.find(key, 0, name.capacity(), hash), demand, nowMs), waitsOn);
             }
         }
     }

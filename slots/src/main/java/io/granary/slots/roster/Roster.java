@@ -23,7 +23,7 @@ public final class Roster {
     /** The position of the caller's fields in an entry. */
     public static final int FIELDS = LINKS + CellRing.BYTES;
 
-    /** The only field in the cell of a name. */
+    /** The first field in the cell of a name. */
     private static final int FIRST_ENTRY = NameTable.FIELDS;
 
     private final TableMemory memory;
@@ -31,9 +31,19 @@ public final class Roster {
     private final CellTable laterEntries;
 
     public Roster(TableMemory memory) {
+        this(memory, 0);
+    }
+
+    /** @param sharedBytes the size of the {@link #sharedFields}; a multiple of 8 */
+    public Roster(TableMemory memory, int sharedBytes) {
         this.memory = memory;
-        names = new NameTable(memory, FIRST_ENTRY + Long.BYTES);
+        names = new NameTable(memory, FIRST_ENTRY + Long.BYTES + sharedBytes);
         laterEntries = new CellTable(memory);
+    }
+
+    /** The number of names. */
+    public int size() {
+        return names.size();
     }
 
     public boolean isEmpty() {
@@ -123,6 +133,11 @@ public final class Roster {
 
     public int nameLength(long entry) {
         return names.nameLength(nameCell(entry));
+    }
+
+    /** The address of the caller's fields that all entries of a name share. They are zero for a new name. */
+    public long sharedFields(long entry) {
+        return nameCell(entry) + FIRST_ENTRY + Long.BYTES;
     }
 
     private long nameCell(long entry) {

@@ -17,7 +17,6 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 
 /** XREADGROUP: returns entries to a consumer. These are entries that its group has not read, or pending entries of the consumer. */
 public final class GroupReadCommand {
@@ -109,7 +108,7 @@ public final class GroupReadCommand {
         }
         if (streams == 0) {
             if (options.timeoutMs() == ReadOptions.NONE || !call.await(new KeyWait(firstKey, behindKeys, ValueType.STREAM,
-                    options.timeoutMs(), GroupReadCommand::run, true, terms(), claimableAtMs, Map.of()))) {
+                    options.timeoutMs(), GroupReadCommand::run, true, terms(), claimableAtMs, Request::toBytes))) {
                 reply.nullArray();
             }
         } else if (reply.resp3()) {

@@ -15,10 +15,7 @@ import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** XREAD: returns the entries of some streams after a given ID for each. If there are none, it waits for one. */
@@ -39,11 +36,9 @@ public final class ReadCommand {
 
     private final SlotCall call;
     private final ReadOptions options;
+    private final ReadPositions before;
 
-    /** The ID for each stream after which it is read. Null stands for the last entry at the time of the read. */
-    private final @Nullable StreamId[] before;
-
-    private ReadCommand(SlotCall call, ReadOptions options, @Nullable StreamId[] before) {
+    private ReadCommand(SlotCall call, ReadOptions options, ReadPositions before) {
         this.call = call;
         this.options = options;
         this.before = before;
@@ -51,11 +46,10 @@ public final class ReadCommand {
 
     private static void run(SlotCall call) {
         ReadOptions options = ReadOptions.parse(call, false);
-        @Nullable StreamId[] before = new StreamId[options.keys()];
-        for (int i = 0; i < before.length; i++) {
+        ReadPositions before = new ReadPositions(options.keys(), i -> {
             int key = options.firstKey() + i;
-            before[i] = idBefore(call.request(), options.idArg(key), StreamValue.toRead(call, key));
-        }
+            return idBefore(call.request(), options.idArg(key), StreamValue.toRead(call, key));
+        });
         new ReadCommand(call, options, before).reply();
     }
 
@@ -80,8 +74,8 @@ public final class ReadCommand {
         long mark = reply.buffer().mark();
         ReplyLimit limit = options.limit(call);
         int streams = 0;
-        for (int i = 0; i < before.length; i++) {
-            if (!limit.isReached() && read(options.firstKey() + i, before[i], limit)) {
+        for (int i = 0; i < options.keys(); i++) {
+            if (!limit.isReached() && read(options.firstKey() + i, before.get(i), limit)) {
                 streams++;
             }
         }
@@ -116,24 +110,18 @@ public final class ReadCommand {
         return false;
     }
 
-    /** The IDs that {@code $} has stood for. */
-    private Map<Integer, byte[]> lastIds() {
-        Map<Integer, byte[]> ids = new HashMap<>();
-        for (int i = 0; i < before.length; i++) {
-            int arg = options.idArg(options.firstKey() + i);
-            StreamId last = before[i];
-            if (last != null && call.request().is(arg, "$")) {
-                ids.put(arg, last.toString().getBytes(StandardCharsets.ISO_8859_1));
-            }
-        }
-        return ids;
+    /** A copy of an argument, or of the ID that {@code $} has stood for. */
+    private byte[] resolved(Request request, int arg) {
+        int stream = arg - options.idArg(options.firstKey());
+        StreamId last = stream >= 0 && request.is(arg, "$") ? before.get(stream) : null;
+        return last == null ? request.toBytes(arg) : last.toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** Waits for an entry after the IDs that were the last ones at the time of the command. */
     private void await() {
         KeyWait wait = new KeyWait(
                 options.firstKey(), options.firstKey() + options.keys(), ValueType.STREAM, options.timeoutMs(),
-                again -> new ReadCommand(again, options, before).reply(), false, Arrays.asList(before), 0, lastIds());
+                again -> new ReadCommand(again, options, before).reply(), false, before, 0, this::resolved);
         if (options.timeoutMs() == ReadOptions.NONE || !call.await(wait)) {
             call.reply().nullArray();
         }

@@ -1,15 +1,23 @@
 package io.granary.slots.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.memory.MemoryOptions;
+import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.roster.PackedNames;
+import io.granary.slots.roster.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,25 +25,32 @@ import org.junit.jupiter.api.Test;
 class BlockingKeysTest {
 
     private static final int CROWD = 4_000;
-    private static final ByteBuffer KEY = key("key");
+    private static final byte[] KEY = key("key");
 
-    private record Client(int number, List<ByteBuffer> keys, Demand demand, @Nullable String group) implements KeyWaiter {
+    private record Client(int number, PackedNames keys, Demand demand, @Nullable String group) implements KeyWaiter {
 
-        static Client of(int number, ValueType type, @Nullable String group, List<ByteBuffer> keys) {
-            return new Client(number, keys, new Demand(type, group != null, group, keys), group);
+        static Client of(int number, ValueType type, @Nullable String group, List<byte[]> keys) {
+            return new Client(number, PackedNames.of(keys), new Demand(type, group != null, group, PackedNames.of(keys)), group);
         }
     }
 
-    private final BlockingKeys waiting = new BlockingKeys();
+    private final NativeMemory region = NativeMemory.reserve(0, MemoryOptions.TEST);
+    private final TableMemory memory = new TableMemory(region, 0x2d358dccaa6c78a5L, 0x8bb84b93962eacc9L);
+    private final BlockingKeys waiting = new BlockingKeys(memory);
     private final List<Integer> visited = new ArrayList<>();
     private int checks;
 
-    private static ByteBuffer key(String name) {
-        return ByteBuffer.wrap(Fixture.bytes(name));
+    @AfterEach
+    void close() {
+        region.close();
+    }
+
+    private static byte[] key(String name) {
+        return Fixture.bytes(name);
     }
 
     /** Makes a pass in which the clients find data if {@code finds} says so. */
-    private void serve(ByteBuffer key, Predicate<Demand> concerns, Predicate<Client> finds) {
+    private void serve(byte[] key, Predicate<Demand> concerns, Predicate<Client> finds) {
         waiting.serve(key, demand -> {
             checks++;
             return concerns.test(demand);
@@ -91,6 +106,14 @@ class BlockingKeysTest {
         assertThat(visited).containsExactly(0, 1, 2, 0);
     }
 
+    @Test
+    void aClientWhoseLastKeyDoesNotFitWaitsForNone() {
+        Client client = Client.of(0, ValueType.LIST, null, List.of(KEY, new byte[(int) region.size()]));
+        assertThatThrownBy(() -> waiting.add(client)).isInstanceOf(MemoryExhaustedException.class);
+        assertThat(waiting.isEmpty()).isTrue();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
     /** The model is Redis's algorithm: one queue, and each consumer of the stream that finds nothing goes to its end. */
     @Test
     @Tag("seeded")
@@ -102,7 +125,7 @@ class BlockingKeysTest {
         for (int step = 0; step < 20_000; step++) {
             int choice = random.nextInt(10);
             if (choice < 6 && queue.size() < 40) {
-                List<ByteBuffer> keys = random.ints(1 + random.nextInt(3), 0, 4).mapToObj(i -> key("s" + i)).toList();
+                List<byte[]> keys = random.ints(1 + random.nextInt(3), 0, 4).mapToObj(i -> key("s" + i)).toList();
                 queue.add(Client.of(step, ValueType.STREAM, "group:" + random.nextInt(2), keys));
                 waiting.add(queue.getLast());
             } else if (choice == 6 && !queue.isEmpty()) {
@@ -110,16 +133,18 @@ class BlockingKeysTest {
             } else {
                 addEntries(key("s" + random.nextInt(4)), random.nextInt(3), queue);
             }
-            long keys = queue.stream().flatMap(client -> client.keys().stream()).distinct().count();
+            long keys = queue.stream().flatMap(client -> client.keys().stream()).map(ByteBuffer::wrap).distinct().count();
             assertThat(waiting.keys()).isEqualTo((int) keys).isEqualTo(waiting.keysWithoutValue());
         }
+        queue.forEach(waiting::remove);
+        assertThat(memory.usedBytes()).isZero();
     }
 
-    private void addEntries(ByteBuffer stream, int entries, List<Client> queue) {
+    private void addEntries(byte[] stream, int entries, List<Client> queue) {
         List<Client> expected = new ArrayList<>();
         Predicate<Client> ofModel = takes(entries, expected);
         for (Client client : List.copyOf(queue)) {
-            if (client.keys().contains(stream) && queue.remove(client) && !ofModel.test(client)) {
+            if (client.keys().stream().anyMatch(key -> Arrays.equals(key, stream)) && queue.remove(client) && !ofModel.test(client)) {
                 queue.add(client);
             }
         }
