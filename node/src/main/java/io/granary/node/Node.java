@@ -140,7 +140,8 @@ public final class Node implements Server {
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);
-        listener = new ClientListener(loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration);
+        listener = new ClientListener(
+                loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration, surroundings.memory());
         metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration, base.threads());
     }
 
@@ -412,8 +413,8 @@ public final class Node implements Server {
     }
 
     @Override
-    public long processedCommands() {
-        return observability.statistics().commands();
+    public long applicationCommands() {
+        return observability.applicationCommands();
     }
 
     Keyspace keyspace() {

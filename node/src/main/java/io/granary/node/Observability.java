@@ -34,7 +34,9 @@ import io.granary.node.shared.UnsavedSection;
 import io.granary.node.snapshot.Demand;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.standalone.StandaloneSection;
+import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
+import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
@@ -166,6 +168,17 @@ final class Observability {
                 return node.get().waits.waitNanos();
             }
         };
+    }
+
+    /** See {@link io.granary.node.process.Server#applicationCommands}. */
+    long applicationCommands() {
+        long calls = 0;
+        for (Command<NodeCall> command : table.all()) {
+            if (command.group() != Group.SERVER && command.group() != Group.CONNECTION && command.group() != Group.CLUSTER) {
+                calls += statistics.calls(command.index());
+            }
+        }
+        return calls;
     }
 
     /** Changes of the data since the start, by whatever made them. */

@@ -5,6 +5,7 @@ import io.granary.node.features.NodeFeature;
 import io.granary.node.info.GcPauses;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.PeerPorts;
+import io.granary.node.process.MemoryMeter;
 import io.granary.node.replication.SyncRoom;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
@@ -70,8 +71,9 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
         urgentWhile(node.clients().tracking()::isOverLimit);
         every(CONNECTIONS_PERIOD_MS, "MIGRATE's connections", node.moves().transfers()::closeIdle);
         // The pauses of an embedded node belong to the program around it.
-        if (node.base().surroundings().memory() != null) {
-            every(GcPauses.PERIOD_MS, "GC pauses", node.pauses()::poll);
+        MemoryMeter meter = node.base().surroundings().memory();
+        if (meter != null) {
+            every(GcPauses.PERIOD_MS, "GC pauses", () -> node.pauses().poll(meter));
         }
         if (node.base().facts().clustered()) {
             every(SlotMigrations.PERIOD_MS, "moves of slots", node.moves().migrations()::tick);

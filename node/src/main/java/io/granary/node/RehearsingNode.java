@@ -41,8 +41,8 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
     }
 
     @Override
-    public long processedCommands() {
-        return node.processedCommands();
+    public long applicationCommands() {
+        return node.applicationCommands();
     }
 
     /** The stand-ins have nothing to finish. They end with the process. */

@@ -8,11 +8,9 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.process.MemoryMeter;
 import io.granary.node.system.Clock;
-import java.lang.management.GarbageCollectorMXBean;
-import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +37,7 @@ public final class GcPauses implements ProblemSource {
     private final boolean clustered;
     private final LongSetting thresholdMs;
     private final LongSetting nodeTimeoutMs;
-    private final List<Collector> collectors = new ArrayList<>();
+    private List<MemoryMeter.Pauses> seen = List.of();
     /** The recent pauses that are longer than all later ones, the oldest first. */
     private final Deque<Pause> longest = new ArrayDeque<>();
 
@@ -52,18 +50,16 @@ public final class GcPauses implements ProblemSource {
     }
 
     /** Records the pauses since the last call. */
-    public void poll() {
-        if (collectors.isEmpty()) {
-            for (GarbageCollectorMXBean bean : ManagementFactory.getGarbageCollectorMXBeans()) {
-                // ZGC and Shenandoah also report their concurrent work.
-                if (!bean.getName().endsWith("Cycles")) {
-                    collectors.add(new Collector(bean));
-                }
+    public void poll(MemoryMeter meter) {
+        List<MemoryMeter.Pauses> now = meter.pauses();
+        for (int i = 0; i < now.size(); i++) {
+            MemoryMeter.Pauses before = seen.isEmpty() ? new MemoryMeter.Pauses(0, 0) : seen.get(i);
+            long count = now.get(i).count() - before.count();
+            if (count > 0) {
+                add((now.get(i).ms() - before.ms()) / count);
             }
         }
-        for (Collector collector : collectors) {
-            collector.poll();
-        }
+        seen = now;
     }
 
     synchronized void add(long ms) {
@@ -90,28 +86,6 @@ public final class GcPauses implements ProblemSource {
         if (clustered && ms >= Math.max(PROBLEM_MS_MIN, nodeTimeoutMs.value() / TIMEOUT_DIVISOR)) {
             report.add(Problem.of(ProblemCode.GC_PAUSE, Effect.NONE, "had a GC pause of " + ms + " ms in the last " + RECENT_MINUTES
                     + " minutes, and its cluster-node-timeout is " + nodeTimeoutMs.value() + " ms").fact("pause-ms", ms));
-        }
-    }
-
-    private final class Collector {
-
-        private final GarbageCollectorMXBean bean;
-        private long seenCount;
-        private long seenMs;
-
-        Collector(GarbageCollectorMXBean bean) {
-            this.bean = bean;
-        }
-
-        void poll() {
-            long count = bean.getCollectionCount();
-            long ms = bean.getCollectionTime();
-            // A collection between the two reads is left to the next poll.
-            if (count > seenCount && count == bean.getCollectionCount()) {
-                add((ms - seenMs) / (count - seenCount));
-                seenCount = count;
-                seenMs = ms;
-            }
         }
     }
 }

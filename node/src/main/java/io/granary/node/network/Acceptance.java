@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Handles a new connection before its event loop knows of it. The connection gets its ID here, so that IDs ascend in the order
@@ -24,6 +25,7 @@ final class Acceptance extends ChannelInboundHandlerAdapter {
     private static final long PAUSE_MS = 1_000;
 
     private final ClientRegistry registry;
+    private final YoungConnections young;
     private final AttributeKey<Long> id;
     private final NodeLog log;
     private final boolean readsAtOnce;
@@ -34,8 +36,9 @@ final class Acceptance extends ChannelInboundHandlerAdapter {
      * @param readsAtOnce whether the event loop may read from a new connection from the moment at which it knows it. Otherwise it is
      *     told to read later, which costs one more system call
      */
-    Acceptance(ClientRegistry registry, AttributeKey<Long> id, NodeLog log, boolean readsAtOnce) {
+    Acceptance(ClientRegistry registry, YoungConnections young, AttributeKey<Long> id, NodeLog log, boolean readsAtOnce) {
         this.registry = registry;
+        this.young = young;
         this.id = id;
         this.log = log;
         this.readsAtOnce = readsAtOnce;
@@ -48,7 +51,11 @@ final class Acceptance extends ChannelInboundHandlerAdapter {
             client.unsafe().closeForcibly();
             return;
         }
-        client.closeFuture().addListener(_ -> registry.closed());
+        AtomicInteger cohort = young.opened();
+        client.closeFuture().addListener(_ -> {
+            cohort.decrementAndGet();
+            registry.closed();
+        });
         client.attr(id).set(registry.nextId());
         if (readsAtOnce) {
             client.unsafe().beginRead();

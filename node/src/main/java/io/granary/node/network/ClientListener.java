@@ -15,6 +15,7 @@ import io.granary.node.config.Setting;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.MemoryMeter;
 import io.granary.node.process.RefusedAddress;
 import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
@@ -75,18 +76,23 @@ public final class ClientListener implements AutoCloseable {
     private final AttributeKey<Long> id = AttributeKey.valueOf(ClientListener.class, "id");
     private final List<Channel> unixSockets = new ArrayList<>(1);
     private final Acceptors acceptors;
+    private final YoungConnections young;
     private boolean closed;
 
-    /** @param standalone those of each standalone server inside the cluster */
+    /**
+     * @param standalone those of each standalone server inside the cluster
+     * @param meter null if the node has no process for itself
+     */
     public ClientListener(
             EventLoops loops, ClientRegistry registry, List<? extends StandaloneClients> standalone, NodeTls tls, Clock clock, NodeLog log,
-            Configuration configuration) {
+            Configuration configuration, @Nullable MemoryMeter meter) {
         this.loops = loops;
         this.standalone = List.copyOf(standalone);
         this.registry = registry;
         this.clock = clock;
         this.log = log;
         this.tls = tls;
+        young = new YoungConnections(meter == null ? () -> { } : meter::collectYoung);
         bind = configuration.text("bind");
         shared = configuration.flag("standalone-port-shared");
         clustered = configuration.flag("cluster-enabled");
@@ -287,7 +293,7 @@ public final class ClientListener implements AutoCloseable {
 
     private ServerBootstrap bootstrap(boolean secured, int server, boolean replica) {
         return loops.transport().configure(server >= 0 ? acceptors.bootstrap(loops.standalone(server)) : acceptors.bootstrap())
-                .handler(new Acceptance(registry, id, log, server < 0 && !secured && loops.transport() == Transport.EPOLL))
+                .handler(new Acceptance(registry, young, id, log, server < 0 && !secured && loops.transport() == Transport.EPOLL))
                 .childOption(ChannelOption.ALLOCATOR, loops.allocator())
                 .childHandler(new ChannelInitializer<>() {
                     @Override

@@ -14,16 +14,13 @@ import org.jspecify.annotations.Nullable;
  * node fills it only once in minutes, with garbage. In the same way, garbage of a past load remains in the old generation, and
  * the C library keeps what the compilers have freed.
  *
- * <p>A full collection pauses all clients, so a node that serves some postpones it. It cannot do so for ever: the collector would let
- * the garbage grow to a quarter of the machine, and would then pause the node for longer.
+ * <p>A full collection pauses all clients, so a node that serves any application postpones it. It cannot do so for ever: the pause also
+ * grows with the garbage, and in a full heap a request would have to collect, under the lock of its slot ({@code JavaHeap}).
  */
 final class IdleMemory {
 
     /** A process is idle if it uses a smaller share of one core. An idle node uses 1 or 2 %. */
     private static final double IDLE_SHARE = 0.05;
-
-    /** A node can serve thousands of commands per second within that share. Monitoring alone stays below this rate. */
-    private static final long SERVING_COMMANDS_PER_SECOND = 100;
 
     /**
      * What an idle node may allocate until the next collection of the young generation. After it, the free pages are given back again. This
@@ -34,13 +31,12 @@ final class IdleMemory {
     /** A larger young generation is given back in several steps, because the collector has to wait for each of them. */
     private static final long STEP_BYTES = 64 << 20;
 
-    /** A full collection pauses the node for some 20 ms, so it has to be worth more. */
+    /** A full collection pauses the node for 30 ms or more, so it has to be worth more. */
     private static final long GARBAGE_BYTES = 16 << 20;
     private static final long GARBAGE_BYTES_UNDER_LOAD = 128 << 20;
 
     private final double idleCpuSeconds;
-    private final long servingCommands;
-    private final LongSupplier processedCommands;
+    private final LongSupplier applicationCommands;
     private final @Nullable MemoryPoolMXBean young = pool("Eden Space");
     private final @Nullable MemoryPoolMXBean old = pool("Tenured Gen");
     private @Nullable FreePages pages;
@@ -51,9 +47,8 @@ final class IdleMemory {
     private long idleLiveBytes;
 
     /** @param periodMs the time between two calls of {@link #look} */
-    IdleMemory(long periodMs, LongSupplier processedCommands) {
-        this.processedCommands = processedCommands;
-        servingCommands = periodMs * SERVING_COMMANDS_PER_SECOND / 1000;
+    IdleMemory(long periodMs, LongSupplier applicationCommands) {
+        this.applicationCommands = applicationCommands;
         idleCpuSeconds = periodMs / 1000.0 * IDLE_SHARE;
     }
 
@@ -69,19 +64,36 @@ final class IdleMemory {
         double before = cpuSeconds;
         cpuSeconds = time.userSeconds() + time.systemSeconds();
         long commandsBefore = commands;
-        commands = processedCommands.getAsLong();
-        if (cpuSeconds - before < idleCpuSeconds) {
-            giveBack(Math.abs(commands - commandsBefore) < servingCommands ? GARBAGE_BYTES : GARBAGE_BYTES_UNDER_LOAD);
-        } else if (old != null && hasDoubled(old, old.getCollectionUsage().getUsed(), GARBAGE_BYTES_UNDER_LOAD)) {
+        commands = applicationCommands.getAsLong();
+        boolean calm = cpuSeconds - before < idleCpuSeconds;
+        if (calm && commands == commandsBefore) {
+            giveBackHeap();
+        } else if (old != null && isOverdue(old, calm)) {
             System.gc();
+            idleLiveBytes = calm ? old.getUsage().getUsed() : idleLiveBytes;
+        }
+        if (calm) {
+            pages().releaseNative();
         }
     }
 
-    private void giveBack(long garbageBytes) {
+    /** Whether a serving node has much garbage. In a small heap, that is half of the space that the last collection has left. */
+    private boolean isOverdue(MemoryPoolMXBean old, boolean calm) {
+        MemoryUsage now = old.getUsage();
+        long liveBytes = old.getCollectionUsage().getUsed();
+        return hasDoubled(old, calm ? Math.min(idleLiveBytes, liveBytes) : liveBytes, GARBAGE_BYTES_UNDER_LOAD)
+                || now.getUsed() - liveBytes > (now.getMax() - liveBytes) / 2;
+    }
+
+    private FreePages pages() {
         if (pages == null) {
             pages = FreePages.ofThisSystem();
         }
-        if (old != null && hasDoubled(old, Math.min(idleLiveBytes, old.getCollectionUsage().getUsed()), garbageBytes)) {
+        return pages;
+    }
+
+    private void giveBackHeap() {
+        if (old != null && hasDoubled(old, Math.min(idleLiveBytes, old.getCollectionUsage().getUsed()), GARBAGE_BYTES)) {
             System.gc();
             idleLiveBytes = old.getUsage().getUsed();
         }
@@ -89,10 +101,9 @@ final class IdleMemory {
             MemoryUsage usage = young.getUsage();
             long free = usage.getCommitted() - usage.getUsed() - SPARE_BYTES;
             if (free >= WORTHWHILE_BYTES) {
-                pages.releaseHeap(Math.min(free, STEP_BYTES));
+                pages().releaseHeap(Math.min(free, STEP_BYTES));
             }
         }
-        pages.releaseNative();
     }
 
     /** Whether the old generation has more than twice the bytes that were alive, by a margin. */

@@ -1,5 +1,7 @@
 package io.granary.node.process;
 
+import java.util.List;
+
 /** What the system knows about the memory of a node that has a process for itself. From any thread. */
 public interface MemoryMeter {
 
@@ -26,6 +28,19 @@ public interface MemoryMeter {
 
     /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
     void release(long worthwhileBytes);
+
+    /** The pauses of one garbage collector since the start: their number, and their total length. */
+    record Pauses(long count, long ms) {}
+
+    /** The pauses of each collector, always in the same order. */
+    default List<Pauses> pauses() {
+        return List.of();
+    }
+
+    /** Collects the young generation now, before more survivors make that pause longer. */
+    default void collectYoung() {
+        // not every collector copies its survivors in a pause
+    }
 
     /** Gives only freed native buffers back. It pauses no other thread. */
     default void trim() {

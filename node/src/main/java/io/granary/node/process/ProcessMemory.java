@@ -3,6 +3,7 @@ package io.granary.node.process;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.system.ControlGroup;
 import io.granary.node.system.Machine;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The memory of this process, and of the {@link ControlGroup} around it. */
@@ -61,6 +62,16 @@ public final class ProcessMemory implements MemoryMeter {
     public void release(long worthwhileBytes) {
         heap.collectIfDue(worthwhileBytes);
         trim();
+    }
+
+    @Override
+    public List<Pauses> pauses() {
+        return GarbageCollectors.pauses();
+    }
+
+    @Override
+    public void collectYoung() {
+        GarbageCollectors.collectYoung();
     }
 
     @Override

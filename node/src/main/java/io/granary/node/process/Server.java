@@ -17,8 +17,8 @@ public interface Server {
         start(() -> { });
     }
 
-    /** The number of commands since the start or CONFIG RESETSTAT. */
-    default long processedCommands() {
+    /** The number of commands on keys or channels since the start or CONFIG RESETSTAT. Monitoring sends none of them. */
+    default long applicationCommands() {
         return 0;
     }
 

@@ -64,6 +64,9 @@ public final class Rehearsal implements Runnable {
         /** How long its event loops have run requests since the start. */
         long workNanos();
 
+        /** See {@link Server#applicationCommands}. */
+        long applicationCommands();
+
         /** Whether the process may use so many further bytes. */
         boolean hasRoom(long bytes);
     }
@@ -112,8 +115,9 @@ public final class Rehearsal implements Runnable {
     /** The stand-ins have reached the old generation. A full collection pauses the node, so one with clients keeps this garbage. */
     private void collectGarbageIfIdle() {
         long workNanos = real.workNanos();
+        long commands = real.applicationCommands();
         LockSupport.parkNanos(IDLE_NANOS);
-        if (real.workNanos() - workNanos < IDLE_NANOS / IDLE_PARTS) {
+        if (real.applicationCommands() == commands && real.workNanos() - workNanos < IDLE_NANOS / IDLE_PARTS) {
             System.gc();
         }
     }

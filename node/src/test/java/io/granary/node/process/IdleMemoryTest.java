@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -96,17 +97,41 @@ class IdleMemoryTest {
             memory.look();
             Main.fill(arguments[0]);
             long before = fullCollections();
-            commands.addAndGet(1000 * TimeUnit.HOURS.toSeconds(1));
+            commands.incrementAndGet();
             memory.look();
             assertThat(fullCollections()).as("with clients").isEqualTo(before);
             memory.look();
             assertThat(fullCollections()).as("without clients").isEqualTo(before + 1);
+            // less than a busy node tolerates, but more than half of this heap
+            Arrays.fill(new byte[120 * MB], (byte) 1);
+            before = fullCollections();
+            commands.incrementAndGet();
+            memory.look();
+            assertThat(fullCollections()).as("before a request finds the heap full").isEqualTo(before + 1);
         }
 
         private static long fullCollections() {
             return ManagementFactory.getGarbageCollectorMXBeans().stream().filter(bean -> bean.getName().equals("MarkSweepCompact"))
                     .findFirst().orElseThrow().getCollectionCount();
         }
+    }
+
+    /** The main class of a process that requests a young collection. */
+    static final class EarlyCollection {
+
+        private EarlyCollection() { }
+
+        public static void main(String[] arguments) {
+            MemoryMeter meter = new ProcessMemory();
+            meter.collectYoung();
+            assertThat(meter.pauses().stream().mapToLong(MemoryMeter.Pauses::count).sum()).isPositive();
+            assertThat(LightLoad.fullCollections()).isZero();
+        }
+    }
+
+    @Test
+    void aYoungCollectionCanBeRequested() throws IOException, InterruptedException {
+        run(EarlyCollection.class, "young", 0);
     }
 
     private static void awaitLessMemory(String generation, int megabytes) throws IOException, InterruptedException {

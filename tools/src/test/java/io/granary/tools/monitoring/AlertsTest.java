@@ -8,6 +8,8 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.kit.Scrape;
 import io.granary.node.kit.TestNode;
+import io.granary.node.process.MemoryMeter;
+import io.granary.node.process.MemoryMeter.Pauses;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.system.Clock;
@@ -256,6 +258,41 @@ class AlertsTest {
             targets.clear();
             pass(180);
         }, "NoNodes");
+    }
+
+    /** A simulated node has no JVM of its own, so this is a real node whose JVM reports such pauses. */
+    @Test
+    void aLongGcPause() throws IOException {
+        expectAfterPause(400);
+        expectAfterPause(600, "LongGcPause");
+    }
+
+    private record PausedProcess(List<Pauses> pauses) implements MemoryMeter {
+
+        @Override
+        public long limitBytes() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public long usedBytes(long limitBytes) {
+            return 0;
+        }
+
+        @Override
+        public void release(long worthwhileBytes) {
+            // it has no limit
+        }
+    }
+
+    private static void expectAfterPause(long ms, String... alerts) throws IOException {
+        MemoryMeter process = new PausedProcess(List.of(new Pauses(1000, 2000), new Pauses(1, ms)));
+        try (TestNode node = TestNode.startMeasured(process); Connection client = node.connect()) {
+            await().until(() -> client.cli("INFO", "jvm").contains("jvm_gc_recent_max_pause_ms:" + ms));
+            Recording recording = new Recording();
+            recording.scrape(List.of(Scrape.open(client)));
+            Files.writeString(STORIES.resolve("gc-pause-" + ms + ".yml"), recording.expecting(alerts));
+        }
     }
 
     /** The simulator has no TLS, so this is a real node with a wrong clock. */
