@@ -878,7 +878,11 @@
               <execution>
                 <id>documentation</id>
                 <goals><goal>jar</goal></goals>
-                <configuration><doclint>none</doclint></configuration>
+                <configuration>
+                  <doclint>none</doclint>
+                  <!-- Uses the class path. In an automatic module, javadoc fails on a package that has only a package-info.java. -->
+                  <legacyMode>true</legacyMode>
+                </configuration>
               </execution>
             </executions>
           </plugin>
