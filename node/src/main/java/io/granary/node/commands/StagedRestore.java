@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StagedRestore {
     private static final SlotTags TAGS = new SlotTags();
+    private static final String MARK = "__granary:parts:";
+    private static final Pattern AFFIX = Pattern.compile("^%1$s|%1$s\\z".formatted(MARK + "\\w+\\{\\w+}"));
+    /** Removes the temporary key of an interrupted sender. Between two parts, a sender may wait five minutes for a dictionary. */
+    private static final int TTL_SECONDS = 600;
 
     /** Runs a request at the owner of the key. */
     public interface Owner {
@@ -39,12 +44,19 @@ public final class StagedRestore {
     /**
      * The temporary key is in the same slot. Unless a brace without a tag prevents that, it has the real key as its prefix, and so usually
      * the same memory group and permissions.
+     *
+     * @param sender letters and digits that no concurrent sender has
      */
-    public static byte[] temporaryKey(byte[] key) {
+    public static byte[] temporaryKey(byte[] key, String sender) {
         String name = new String(key, StandardCharsets.ISO_8859_1);
-        String mark = "__granary:parts{" + TAGS.of(Slot.of(key)) + "}";
+        String mark = MARK + sender + "{" + TAGS.of(Slot.of(key)) + "}";
         byte[] extended = (name + mark).getBytes(StandardCharsets.ISO_8859_1);
         return Slot.of(extended) == Slot.of(key) ? extended : (mark + name).getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** The inverse of {@link #temporaryKey}. */
+    public static byte[] realKey(byte[] temporary) {
+        return AFFIX.matcher(new String(temporary, StandardCharsets.ISO_8859_1)).replaceFirst("").getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /**
@@ -52,9 +64,9 @@ public final class StagedRestore {
      *
      * @param expiryMs unix time; negative for none
      */
-    public static Frame run(byte[] key, Value value, long expiryMs, boolean replace, Owner owner) throws IOException {
+    public static Frame run(byte[] key, String sender, Value value, long expiryMs, boolean replace, Owner owner) throws IOException {
         StagedRestore restore = new StagedRestore(owner);
-        byte[] temporary = temporaryKey(key);
+        byte[] temporary = temporaryKey(key, sender);
         try (Closeable _ = () -> owner.call(RestoreParts.request("UNLINK", temporary))) {
             return restore.store(key, temporary, value, expiryMs, replace) ? new Frame.IntegerFrame(1)
                     : new Frame.ErrorFrame(Errors.BUSY_KEY.text());
@@ -71,12 +83,20 @@ public final class StagedRestore {
         if (!replace && affirms("EXISTS", key)) {
             return false;
         }
-        value.write(temporary, this::require);
-        if (expiryMs >= 0) {
-            // A value that expires now makes the rename fail, as an evicted one does. The next attempt skips it.
-            require(RestoreParts.request("PEXPIREAT", temporary, expiryMs));
+        value.write(temporary, part -> {
+            require(part);
+            require(RestoreParts.request("EXPIRE", temporary, TTL_SECONDS));
+        });
+        boolean complete = expiryMs < 0 ? affirms("PERSIST", temporary) : affirms("PEXPIREAT", temporary, expiryMs);
+        Frame renamed = owner.call(RestoreParts.request(replace ? "RENAME" : "RENAMENX", temporary, key));
+        if (complete && expiryMs >= 0 && renamed.text().equals(Errors.NO_SUCH_KEY.text())) {
+            // the value has expired meanwhile, which is a success for RESTORE too
+            if (replace) {
+                require(RestoreParts.request("UNLINK", key));
+            }
+            return true;
         }
-        return affirms(replace ? "RENAME" : "RENAMENX", temporary, key);
+        return !checked(renamed).text().equals("0");
     }
 
     private boolean affirms(Object... words) throws IOException {
@@ -84,7 +104,10 @@ public final class StagedRestore {
     }
 
     private Frame require(List<MemorySegment> request) throws IOException {
-        Frame reply = owner.call(request);
+        return checked(owner.call(request));
+    }
+
+    private Frame checked(Frame reply) throws IOException {
         if (reply.isError()) {
             refusal = reply;
             throw new IOException(reply.text());

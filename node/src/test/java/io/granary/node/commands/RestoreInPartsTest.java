@@ -106,6 +106,19 @@ class RestoreInPartsTest {
         }
     }
 
+    @Test
+    void anExpiredValueIsASuccessAndAnInterruptedOneExpires() throws IOException {
+        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+            StagedRestore.Owner owner = request -> client.ask(request.stream().map(word -> word.toArray(ValueLayout.JAVA_BYTE)).toList());
+            client.ask("SET", "k", "old");
+            assertThat(StagedRestore.run(new byte[] {'k'}, "a", (temporary, receiver) -> {
+                receiver.accept(RestoreParts.request("RPUSH", temporary, "new"));
+                assertThat(Long.parseLong(owner.call(RestoreParts.request("TTL", temporary)).text())).isPositive();
+            }, 1, true, owner).isError()).isFalse();
+            assertThat(client.ask("DBSIZE").text()).isEqualTo("0");
+        }
+    }
+
     private static byte[] dump(Connection client, String key) {
         return ((Frame.Bulk) client.ask("DUMP", key)).bytes();
     }
@@ -124,7 +137,9 @@ class RestoreInPartsTest {
     void theTemporaryKeyIsInTheSlotOfItsKey() {
         for (String name : List.of("", "queue", "a{b}c", "a{", "{}", "}{", "{}{a}")) {
             byte[] key = name.getBytes(StandardCharsets.US_ASCII);
-            assertThat(Slot.of(StagedRestore.temporaryKey(key))).as(name).isEqualTo(Slot.of(key));
+            byte[] temporary = StagedRestore.temporaryKey(key, "a1");
+            assertThat(StagedRestore.realKey(temporary)).isEqualTo(key);
+            assertThat(Slot.of(temporary)).as(name).isEqualTo(Slot.of(key));
         }
     }
 }

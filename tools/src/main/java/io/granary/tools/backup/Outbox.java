@@ -79,9 +79,10 @@ final class Outbox implements AutoCloseable {
         if (values.isEmpty()) {
             refused.clear();
         }
-        if (memory.compresses(address) && RestoreParts.suits(entry.value())) {
-            count(key, new PartSender(connection, address, database, memory, checksMemory())
-                    .send(key, entry.value(), entry.expiryMs(), present == PresentKeys.REPLACED));
+        PartSender parts = memory.compresses(address) && RestoreParts.suits(entry.value())
+                ? new PartSender(connection, address, database, memory, checksMemory()) : null;
+        if (parts != null && parts.isAccepted()) {
+            count(key, parts.send(key, entry.value(), entry.expiryMs(), present == PresentKeys.REPLACED));
         } else {
             addWhole(key, entry);
         }

@@ -6,11 +6,13 @@ import io.granary.persistence.rdb.RestoreParts;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.MemoryCheck;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Sends long lists and streams {@linkplain RestoreParts in parts} to a node that compresses.
@@ -20,23 +22,32 @@ import java.util.List;
  */
 public record PartSender(Connection connection, Address node, int database, MemoryCheck memory, boolean checksMemory) {
 
+    /** A node with an older replica does not compress, whatever its directive says, and refuses parts. */
+    public boolean isAccepted() throws IOException {
+        return InfoText.parse(connection.text("INFO", "memory")).number("compression_slots") > 0;
+    }
+
     /**
      * Returns the error that one RESTORE of the whole value would have got, or another frame after a success.
      *
      * @param expiryMs unix time; negative for none
      */
     public Frame send(byte[] key, RdbValue value, long expiryMs, boolean replace) throws IOException {
-        return StagedRestore.run(key,
+        return StagedRestore.run(key, Long.toHexString(ThreadLocalRandom.current().nextLong()),
                 (temporary, receiver) -> RestoreParts.write(temporary, value, request -> sendPart(temporary, request, receiver)),
                 expiryMs, replace, request -> connection.callAll(List.<Object[]>of(request.toArray())).getFirst());
     }
 
     private void sendPart(byte[] temporary, List<MemorySegment> request, RestoreParts.Receiver receiver) throws IOException {
+        long bytes = request.stream().mapToLong(MemorySegment::byteSize).max().orElseThrow();
+        if (bytes > RestoreParts.WHOLE_BYTES_MAX && bytes > connection.argumentBytesMax()) {
+            throw new IOException(Refusals.text(StagedRestore.realKey(temporary),
+                    "an element or its pending entries are longer than proto-max-bulk-len; raise it, and repeat the command"));
+        }
         synchronized (memory.turn(node)) {
             if (checksMemory) {
                 // under the name of a present key, the part would count as its replacement
                 byte[] absent = Arrays.copyOf(temporary, temporary.length + 1);
-                long bytes = request.stream().mapToLong(MemorySegment::byteSize).sum();
                 memory.fitting(List.of(absent), List.of(bytes), database, node, connection);
             }
             receiver.accept(request);

@@ -65,6 +65,8 @@ public final class Importing implements AutoCloseable {
     private final Refusals refusals = new Refusals();
     /** Compares values; null until there are some to compare. */
     private @Nullable PayloadDigest digest;
+    /** The sizes of the next keys that {@link #fitting} has left to the checks of their parts. */
+    private final IdentityHashMap<byte[], Long> unchecked = new IdentityHashMap<>();
     private long imported;
     private long withoutDatabase;
 
@@ -224,7 +226,7 @@ public final class Importing implements AutoCloseable {
         for (int i = 0; i < keys.size() && memory.compresses(place.node()); i++) {
             if (sizes.get(i) > RestoreParts.WHOLE_BYTES_MAX && source.connection().text("TYPE", keys.get(i)).matches("list|stream")) {
                 // Each part gets its own check. The keys after it have to see how much memory it has left.
-                sizes.set(i, (long) SHORT_PAYLOAD_BYTES);
+                unchecked.put(keys.get(i), sizes.set(i, (long) SHORT_PAYLOAD_BYTES));
                 return memory.fitting(keys.subList(0, i + 1), sizes, database, place.node(), target.line(place).connection());
             }
         }
@@ -354,16 +356,24 @@ public final class Importing implements AutoCloseable {
 
         /** Passes on a value. Returns false if the key is gone, or its value is too long. */
         private boolean pass(byte[] key, Source.Lifetime lifetime, Target.Place place) throws IOException {
+            Long uncheckedBytes = unchecked.remove(key);
             long length = source.payloads().next();
             if (length == Payloads.NONE) {
                 return false;
             }
             Target.Line line = target.line(place);
-            if (length > SHORT_PAYLOAD_BYTES && memory.compresses(place.node())) {
+            if (uncheckedBytes != null || (length > SHORT_PAYLOAD_BYTES && memory.compresses(place.node()))) {
                 try (NativeBytes bytes = new NativeBytes()) {
                     source.payloads().copy(length, Channels.newOutputStream(bytes.asChannel()));
                     MemorySegment payload = bytes.segment().asSlice(0, length);
-                    return passInParts(key, lifetime, payload, place) || passWhole(key, lifetime, payload, length, line);
+                    readReplies(line);
+                    if (passInParts(key, lifetime, payload, place)) {
+                        return true;
+                    }
+                    if (uncheckedBytes != null) {
+                        memory.fitting(List.of(key), List.of(uncheckedBytes), database, place.node(), line.connection());
+                    }
+                    return passWhole(key, lifetime, payload, length, line);
                 }
             }
             boolean passed = passWhole(key, lifetime, new Payload(length), length, line);
@@ -376,13 +386,13 @@ public final class Importing implements AutoCloseable {
         /** Returns false unless the value is a long list or stream. */
         private boolean passInParts(byte[] key, Source.Lifetime lifetime, MemorySegment payload, Target.Place place) throws IOException {
             try (RdbValue value = DumpPayload.readInParts(payload)) {
-                if (!RestoreParts.suits(value)) {
+                Target.Line line = target.line(place);
+                PartSender parts = new PartSender(line.connection(), place.node(), database, memory, memory.appliesTo(place.node()));
+                if (!RestoreParts.suits(value) || !parts.isAccepted()) {
                     return false;
                 }
-                Target.Line line = target.line(place);
-                readReplies(line);
-                replies.add(new PartSender(line.connection(), place.node(), database, memory, memory.appliesTo(place.node()))
-                        .send(key, value, lifetime.isLimited() ? line.expiryMs(lifetime) : -1, style.replace || placed.contains(key)));
+                long expiryMs = lifetime.isLimited() ? line.expiryMs(lifetime) : -1;
+                replies.add(parts.send(key, value, expiryMs, style.replace || placed.contains(key)));
                 return true;
             } catch (RdbException _) {
                 // the node gives the reason

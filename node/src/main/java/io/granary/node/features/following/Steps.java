@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.changes.CompressionEntry;
 import io.granary.node.commands.RestoredPart;
+import io.granary.node.commands.StagedRestore;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
@@ -48,7 +49,7 @@ final class Steps {
 
     /** So many keys are deleted while the lock of their slot is held once. */
     private static final int DELETED_AT_ONCE = 1000;
-    /** A SHRINK deletes no value below this part of the data. */
+    /** A value below this part of the data stays until its replacement is complete. */
     private static final int KEPT_VALUE_DIVISOR = 8;
 
     /** PFCOUNT only has the second flag: it changes the count that is part of the value. */
@@ -305,12 +306,26 @@ final class Steps {
         }
         requireHere(command, request);
         inSlot(() -> {
-            if (isNext() && hasRoom()) {
+            if (!isNext()) {
+                return;
+            }
+            if (hasRoom()) {
                 apply(command, request);
                 conclude();
+            } else if (position < Marker.FIRST_OF_LOG && command.name().equals("RESTORE") && RestoredPart.isIn(request)) {
+                deleteIfLarge(StagedRestore.realKey(request.toBytes(1)));
             }
         });
         return true;
+    }
+
+    /** The parts of a new value have filled this node. They would never fit beside a large old value. The runner repeats the step. */
+    private void deleteIfLarge(byte[] key) {
+        SlotStore store = keyspace.store(commands.database(), slot);
+        long record = store.find(key);
+        if (record != SlotStore.NONE && store.memoryUsage(record) > keyspace.usedMemory() / KEPT_VALUE_DIVISOR) {
+            commands.delete(store, List.of(record));
+        }
     }
 
     /** Applies the unit of the step, which is a transaction. */
@@ -404,16 +419,10 @@ final class Steps {
     }
 
     private boolean shrinks(Command<NodeCall> command, Request request) {
-        boolean restores = command.name().equals("RESTORE");
-        if (restores || command.name().equals("UNLINK")) {
+        if (command.name().equals("RESTORE")) {
             SlotStore store = keyspace.store(commands.database(), slot);
             long record = store.find(request.bytes(), request.offset(1), request.length(1));
-            shrunk = restores && record != SlotStore.NONE && !RestoredPart.isIn(request)
-                    && request.length(3) < store.plainMemoryUsage(record);
-            if (!restores) {
-                // The new value arrives in parts, and may never fit beside a large old one.
-                return record != SlotStore.NONE && store.memoryUsage(record) > keyspace.usedMemory() / KEPT_VALUE_DIVISOR;
-            }
+            shrunk = record != SlotStore.NONE && !RestoredPart.isIn(request) && request.length(3) < store.plainMemoryUsage(record);
         }
         return shrunk;
     }

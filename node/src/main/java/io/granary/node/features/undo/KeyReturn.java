@@ -312,13 +312,13 @@ final class KeyReturn {
         if (isDamaged(store, record)) {
             faults.leftOut("UNDO", DamagedKeys.shown(store, record));
         } else if (!isExpired(store, record)) {
-            String missing = commands.missing(List.of("EXISTS", "PEXPIREAT", "RENAMENX", "UNLINK"));
+            String missing = commands.missing(List.of("EXISTS", "EXPIRE", "PERSIST", "PEXPIREAT", "RENAMENX", "UNLINK"));
             if (missing != null || database < 0) {
                 stop(missing == null ? "the node has other data now" : "rename-command has removed " + missing);
                 return "";
             }
             try {
-                String refusal = errorOf(StagedRestore.run(store.key(record), (temporary, receiver) -> {
+                String refusal = errorOf(StagedRestore.run(store.key(record), "undo" + begunMs, (temporary, receiver) -> {
                     if (owner == null) {
                         requireRoom(store, record, commands);
                     }

@@ -101,7 +101,7 @@ public record LinkServices(
      */
     boolean compresses(Target target) {
         Compression compression = dispatch.get().keyspace().compression();
-        return target.isStandby() ? compression.isOn() || compression.attemptedBytes() > 0 : configuration.flag("compression").value();
+        return compression.isOn() || (target.isStandby() && compression.attemptedBytes() > 0);
     }
 
     /** How many databases a target has. */

@@ -28,6 +28,9 @@ import java.util.function.BooleanSupplier;
  */
 final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
+    /** The TTL of a temporary key. It takes effect only if the following ends midway, because a copy expires no key by itself. */
+    private static final int LEFTOVER_SECONDS = 3600;
+
     private final Target target;
     /** The batches depend on these slots, also when the link has lost some of them. */
     private final SlotSet slots;
@@ -129,17 +132,22 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     /** Each part is a step of its own, because an owner holds all requests of a step in memory. */
     private void restoreInParts(byte[] key, RdbEntry entry) throws IOException {
-        byte[] temporary = StagedRestore.temporaryKey(key);
+        byte[] temporary = StagedRestore.temporaryKey(key, "copy" + offset);
+        endBatch();
+        long first = batches + 1;
         RestoreParts.write(temporary, entry.value(), request -> {
             requireOpen();
             Requests.write(batch.request(slot), request);
             endBatch();
+            if (batches == first) {
+                Requests.write(batch.request(slot), RestoreParts.request("EXPIRE", temporary, LEFTOVER_SECONDS));
+                endBatch();
+            }
         });
         Requests.write(batch.request(slot), RestoreParts.request("UNLINK", key));
         Requests.write(batch.request(slot), RestoreParts.request("RENAME", temporary, key));
-        if (entry.expiryMs() != RdbEntry.NONE) {
-            Requests.write(batch.request(slot), RestoreParts.request("PEXPIREAT", key, entry.expiryMs()));
-        }
+        Requests.write(batch.request(slot), entry.expiryMs() == RdbEntry.NONE ? RestoreParts.request("PERSIST", key)
+                : RestoreParts.request("PEXPIREAT", key, entry.expiryMs()));
     }
 
     private void requireOpen() throws IOException {
