@@ -25,6 +25,9 @@ public abstract class ClientThreads implements AutoCloseable {
         try {
             for (Thread thread : threads) {
                 thread.join(JOIN_MS);
+                if (thread.isAlive()) {
+                    throw new AssertionError("the client '" + thread.getName() + "' does not stop");
+                }
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
