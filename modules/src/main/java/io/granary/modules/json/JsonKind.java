@@ -54,7 +54,9 @@ public final class JsonKind extends ByteKind {
         } else {
             document.at(store.memory(), store.valueOffset(record), store.valueLength(record));
         }
-        write(document, text);
+        try (NativeBytes strings = new NativeBytes()) {
+            write(document.joiningIn(strings), text);
+        }
     }
 
     /**

@@ -6,6 +6,7 @@ import io.granary.slots.command.ValueDigest;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.memory.AllocationGate;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -99,10 +100,14 @@ final class DatasetDigest implements ValueDigest {
     private void addValue(SlotStore store, long record) {
         mix(ofKey, store.type(record));
         ValueKind kind = DataTypes.KINDS.of(store, record);
+        // as in a save, the copy of a long value is spilled if memory is short
+        AllocationGate gate = AllocationGate.install(null);
         try {
             kind.digest(store, record, this);
         } catch (RuntimeException fault) {
             throw ValueCheck.explained(fault, kind, store, record);
+        } finally {
+            AllocationGate.install(gate);
         }
         if (store.expiry(record) != NO_EXPIRY) {
             sha1.update(EXPIRES);
