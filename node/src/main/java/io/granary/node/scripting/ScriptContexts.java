@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class ScriptContexts {
 
     private final Map<NestedExecution, ScriptContext> contexts = new ConcurrentHashMap<>();
+    private final ReserveShares shares = new ReserveShares();
     private final BusyScripts busyScripts;
     private final LongSetting busyThresholdMs;
 
@@ -19,6 +20,10 @@ final class ScriptContexts {
     ScriptContexts(BusyScripts busyScripts, LongSetting busyThresholdMs) {
         this.busyScripts = busyScripts;
         this.busyThresholdMs = busyThresholdMs;
+    }
+
+    ReserveShares shares() {
+        return shares;
     }
 
     BusyScripts busyScripts() {

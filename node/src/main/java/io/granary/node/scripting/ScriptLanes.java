@@ -3,6 +3,7 @@ package io.granary.node.scripting;
 import io.granary.lua.Continuation;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.dispatch.Unit;
@@ -28,6 +29,7 @@ final class ScriptLanes implements SuspendableScripts {
     private final ScriptCommands scripts;
     private final Functions functions;
     private final Request queued = new Request();
+    private final Runnable releaseShare;
     private final Dispatcher main;
     private final LoopBuffers buffers;
     private final List<ScriptLane> lanes = new ArrayList<>(1);
@@ -38,12 +40,21 @@ final class ScriptLanes implements SuspendableScripts {
         this.functions = functions;
         this.main = main;
         this.buffers = buffers;
+        releaseShare = contexts.shares()::release;
     }
 
     @Override
     public boolean run(ClientSession session, Unit unit) {
         session.scriptsMayWrite(unit.mayWrite());
-        return session.transaction().open() && needsPermit(session) ? runWithPermit(session, unit) : start(session, unit);
+        if (session.transaction().open() && needsPermit(session)) {
+            return runWithPermit(session, unit);
+        }
+        NodeCondition condition = main.services().condition();
+        // without cluster mode, all scripts need the same lock
+        if (!condition.budget().isLimited() || !unit.mayWrite() || condition.replica() || !main.services().keyspace().clustered()) {
+            return start(session, unit);
+        }
+        return contexts.shares().tryTake(condition.budget()) ? startHolding(session, unit, releaseShare) : runWithPermit(session, unit);
     }
 
     /** Whether a script of a client's transaction may need a lock that EXEC does not take ({@link ScriptLocks}). */
@@ -81,11 +92,16 @@ final class ScriptLanes implements SuspendableScripts {
             main.refuse(session, unit, new CommandException(String.valueOf(busy.getMessage())));
             return true;
         }
+        return startHolding(session, unit, permit.lock()::unlock);
+    }
+
+    /** @param release runs when the script has ended, or could not begin */
+    private boolean startHolding(ClientSession session, Unit unit, Runnable release) {
         try {
             return start(session, unit);
         } finally {
-            if (!afterScriptOf(session, permit.lock()::unlock)) {
-                permit.lock().unlock();
+            if (!afterScriptOf(session, release)) {
+                release.run();
             }
         }
     }
