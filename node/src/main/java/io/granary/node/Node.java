@@ -161,9 +161,10 @@ public final class Node implements Server {
         Configuration configuration = base.configuration();
         DispatchServices made = new DispatchServices(
                 storage.keyspace(), commands.table(), new CallSettingsSource(storage.memoryGuard(), condition, configuration),
-                base.clock(), condition, storage.pauseBarrier(), clients.busyScripts(), storage.propagation(), storage.memoryGuard(),
-                storage.spools().spills(), clients.registry().monitors(), parts.slowLog(), parts.observed(), parts.latency(), peers::view,
-                base.faults(), peers.cluster().endpoints(), optional.sourcedKeys(), optional.clusterIndexes(), configuration);
+                base.clock(), condition, storage.pauseBarrier(), clients.busyScripts(), storage.propagation(), storage.defrag(),
+                storage.memoryGuard(), storage.spools().spills(), clients.registry().monitors(), parts.slowLog(), parts.observed(),
+                parts.latency(), peers::view, base.faults(), peers.cluster().endpoints(), optional.sourcedKeys(), optional.clusterIndexes(),
+                configuration);
         made.forPrimary(peers.agreement().forPrimary());
         return made;
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
+import io.granary.node.process.MemoryLedger;
+import io.granary.node.process.MemoryPart;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.TrialDisk;
 import io.granary.resp.Frame;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -154,6 +157,84 @@ class AtomicUnitsTest {
         });
     }
 
+    /** Every second value moves to a larger cell, so no slab becomes empty by itself. */
+    @Simulated
+    void theGapsThatAScriptLeavesAreNoGrowth(@TempDir Path directory) {
+        onNode(directory, client -> {
+            String set = "for i = ARGV[1], ARGV[2], ARGV[3] do redis.call('SET', i, ('x'):rep(ARGV[4])) end";
+            IntStream.range(0, 30).forEach(i -> client.ask("EVAL", set, "0", i + "000", i + "999", "1", "990"));
+            await().until(() -> info(client, "mem_budget_log") < 12 * MB);
+            leaveFree(client, 8);
+
+            assertThat(client.cli("EVAL", set, "0", "0", "29999", "2", "1030")).isEqualTo("(nil)");
+        });
+    }
+
+    /** The snapshot needs the script's lock to free the old parts of the list. */
+    @Simulated
+    void aScriptMovesDataThatASnapshotStillNeeds(@TempDir Path directory) {
+        onNode(directory, client -> {
+            IntStream.range(0, 40).forEach(i -> ask(client, "SET " + i + " " + JOB));
+            ask(client, "SELECT 1");
+            IntStream.range(0, 5).forEach(_ -> addJobs(client, "RPUSH queue"));
+            await().until(() -> info(client, "mem_budget_log") < 12 * MB);
+            leaveFree(client, 12);
+            client.configure("rdb-key-save-delay", "60000000");
+            ask(client, "BGSAVE");
+            await().until(() -> info(client, "current_save_keys_processed") > 0);
+
+            Frame usedBytes = client.ask("EVAL", """
+                    for i = 1, 2000 do redis.call('RPUSH', 'queue', redis.call('LPOP', 'queue')) end
+                    return redis.call('INFO', 'memory'):match('memory_limit_used:(%d+)')""", "0");
+
+            assertThat(Long.parseLong(usedBytes.text())).isLessThan(info(client, "memory_limit"));
+            await().until(() -> client.cli("INFO", "persistence").contains("rdb_last_bgsave_status:err"));
+            client.configure("rdb-key-save-delay", "0");
+        });
+    }
+
+    /** A counter stands for the JIT compiler, which takes tens of megabytes for some seconds. In real time, as the script is suspended. */
+    @Test
+    void aScriptThatDoesNotGrowWaitsForTheEndOfAShortage(@TempDir Path directory) {
+        try (TestNode node = TestNode.start("--dir", directory.toString(), "--memory-limit", "64mb");
+                Connection client = node.connect(); Connection other = node.connect()) {
+            AtomicLong takenBytes = new AtomicLong(70 * MB);
+            MemoryLedger ledger = node.node().base().condition().budget().ledger();
+            long emptyBytes = ledger.bytes(MemoryPart.DATA);
+            ledger.count(MemoryPart.TABLES, () -> ledger.bytes(MemoryPart.DATA) > emptyBytes ? takenBytes.get() : 0);
+
+            client.request("EVAL", "redis.call('INCR', 'n') for i = 1, 200 do redis.call('SET', 'a', ARGV[1]) redis.call('DEL', 'a') end",
+                    "0", JOB);
+            await().until(() -> other.cli("GET", "n").contains("BUSY"));
+            takenBytes.set(0);
+
+            assertThat(client.frame().isError()).isFalse();
+        }
+    }
+
+    /** Each script holds most of the reserve for a while. In real time, because they have to overlap. */
+    @Test
+    void scriptsOfSeveralEventLoopsEachGetTheWholeReserve(@TempDir Path directory) {
+        String hold = "redis.call('INCR', KEYS[1]) redis.call('SETRANGE', KEYS[1], 3000000, 1) for i = 1, 2000000 do end "
+                + "return redis.call('DEL', KEYS[1])";
+        try (TestNode node = TestNode.start("--dir", directory.toString(), "--cluster-enabled", "yes", "--io-threads", "4");
+                Connection client = node.connect()) {
+            ask(client, "CLUSTER ADDSLOTSRANGE 0 16383");
+            await().until(() -> !ask(client, "SETRANGE filler " + (56 * MB) + " 1").isError());
+            client.configure("maxmemory", "0");
+            client.configure("memory-limit", "66mb");
+            List<Connection> workers = Stream.generate(node::connect).limit(12).toList();
+            try {
+                IntStream.range(0, workers.size()).forEach(i -> workers.get(i).request("EVAL", hold, "1", "key" + i));
+
+                assertThat(workers).extracting(worker -> worker.frame().text()).contains("1");
+                assertThat(ask(client, "DBSIZE").text()).as("no script has ended halfway").isEqualTo("1");
+            } finally {
+                workers.forEach(Connection::close);
+            }
+        }
+    }
+
     @Simulated
     void aReplyThatNoForecastCoversIsDeliveredFromDisk(@TempDir Path directory) {
         onNode(directory, client -> {
@@ -278,6 +359,26 @@ class AtomicUnitsTest {
 
             assertThat(client.ask("EVAL", drain, "0").text()).isEqualTo("2");
             assertThat(IntStream.range(0, JOBS).mapToObj(_ -> client.ask("EVAL", finish, "0", "ok"))).noneMatch(Frame::isError);
+        });
+    }
+
+    /** These values have the greatest length that fits their cell, so an expiry enlarges them by an eighth. */
+    @Simulated
+    void expiriesCannotGrowAFullNodeWithoutBound(@TempDir Path directory) {
+        onNode(directory, client -> {
+            ask(client, "SET 1000 " + JOB);
+            String usage = ask(client, "MEMORY USAGE 1000").text();
+            String value = JOB + "x".repeat((int) IntStream.range(1, 1000).takeWhile(added -> {
+                ask(client, "SET 1000 " + JOB + "x".repeat(added));
+                return ask(client, "MEMORY USAGE 1000").text().equals(usage);
+            }).count());
+            IntStream.range(1000, 3500).forEach(key -> ask(client, "SET " + key + " " + value));
+            client.configure("maxmemory", "1mb");
+            leaveFree(client, 4);
+
+            assertThat(IntStream.range(1000, 3500).mapToObj(key -> ask(client, "EXPIRE " + key + " 9000").text().split(" ", -1)[0]))
+                    .containsOnly("1", "OOM");
+            assertThat(ask(client, "EXPIRE 1000 9999").text()).as("a renewal").isEqualTo("1");
         });
     }
 

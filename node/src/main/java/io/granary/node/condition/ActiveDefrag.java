@@ -115,6 +115,22 @@ public final class ActiveDefrag {
         }
     }
 
+    /**
+     * Compacts between two commands of a script or transaction, even with {@code activedefrag no}. A unit that moves data into cells of
+     * another size leaves gaps, and its locks keep housekeeping from closing them. It may wait for the turn although it holds these locks,
+     * because the owner of the turn gives up on a lock.
+     */
+    public void workInsideUnit(long toleratedBytes) {
+        turn.lock();
+        try {
+            compaction.workInsideUnit(toleratedBytes);
+        } catch (RuntimeException | Error fault) {
+            faults.fatal("compaction", fault);
+        } finally {
+            turn.unlock();
+        }
+    }
+
     private long slice(long nowNanos, long sliceNanos) {
         if (nowNanos - retriedNanos >= RETRY_NANOS) {
             retriedNanos = nowNanos;

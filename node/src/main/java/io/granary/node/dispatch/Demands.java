@@ -57,6 +57,8 @@ final class Demands {
     private static final int NO_MATCH_BYTES = "$2\r\n[]\r\n".length();
     /** The shortest reply of JSON.TYPE for one match. */
     private static final int MATCH_BYTES_MIN = "$4\r\nnull\r\n".length();
+    private static final Set<String> EXPIRING =
+            Set.of("EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "GETEX", "HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT", "HGETEX");
     private static final Set<String> DELETING = Set.of("DEL", "UNLINK", "DELEX", "RENAME", "RENAMENX", "MOVE", "FLUSHDB", "FLUSHALL");
 
     private final Map<String, Demand> declared = new HashMap<>();
@@ -64,6 +66,7 @@ final class Demands {
     private final Map<String, Command<NodeCall>> reads = new HashMap<>();
     private final @Nullable Demand[] byIndex;
     private final boolean[] alone;
+    private final boolean[] expiring;
 
     Demands(CommandTable<NodeCall> table) {
         declareKeysAndStrings();
@@ -72,11 +75,14 @@ final class Demands {
         declareOthers();
         byIndex = new Demand[table.size()];
         alone = new boolean[table.size()];
+        expiring = new boolean[table.size()];
         Demand ofRead = new Demand(Kind.READ, Forecast::readItself);
         for (Command<NodeCall> command : table.all()) {
             Demand demand = declared.getOrDefault(command.name(), isPlainRead(command) && returnsData(command) ? ofRead : null);
             byIndex[command.index()] = demand;
-            alone[command.index()] = demand != null && (demand.kind() == Kind.CHANGE || demand.kind() == Kind.MOVE);
+            expiring[command.index()] = EXPIRING.contains(command.name());
+            alone[command.index()] = expiring[command.index()]
+                    || (demand != null && (demand.kind() == Kind.CHANGE || demand.kind() == Kind.MOVE));
             if (isPlainRead(command)) {
                 reads.put(command.name(), command);
             }
@@ -103,7 +109,8 @@ final class Demands {
         declare(Kind.CHANGE, "BRPOP", it -> popped(it, "LRANGE", false, 1));
         declare(Kind.CHANGE, "LMPOP BLMPOP", it -> poppedOfMany(it, "LRANGE", "LEFT"));
         declare(Kind.MOVE, "RPOPLPUSH BRPOPLPUSH", it -> STORED_COPIES * popped(it, "LRANGE", false, 1));
-        declare(Kind.MOVE, "LMOVE BLMOVE LMOVEM BLMOVEM", it -> STORED_COPIES
+        declare(Kind.MOVE, "LMOVE BLMOVE", it -> STORED_COPIES * popped(it, "LRANGE", it.request().is(3, "LEFT"), 1));
+        declare(Kind.MOVE, "LMOVEM BLMOVEM", it -> (STORED_COPIES + 1)
                 * popped(it, "LRANGE", it.request().is(3, "LEFT"), Math.max(option(it, "COUNT", 1), option(it, "EXACTLY", 1))));
     }
 
@@ -163,6 +170,12 @@ final class Demands {
 
     boolean deletesKeys(Command<?> command) {
         return DELETING.contains(command.name());
+    }
+
+    /** Whether a request may give its key or its fields an expiry in spite of {@code maxmemory}. The first one takes memory. */
+    boolean setsExpiry(Command<?> command, Request request) {
+        return expiring[command.index()] && request.count() > 2 && !request.is(2, "PERSIST")
+                && !request.is(2, "FIELDS");
     }
 
     boolean isForecastAlone(Command<?> command) {

@@ -7,6 +7,7 @@ import io.granary.node.client.Caller;
 import io.granary.node.client.Monitors;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.client.WriteLease;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.condition.CallSettingsSource;
 import io.granary.node.condition.MemoryGuard;
@@ -54,6 +55,7 @@ public final class DispatchServices {
     private final BusyScripts busyScripts;
     private final UnitLog log;
     private final MemoryGuard memory;
+    private final ActiveDefrag defrag;
     private final Spills spills;
     private final Overdraft overdraft;
     private final Demands demands;
@@ -81,7 +83,7 @@ public final class DispatchServices {
 
     public DispatchServices(
             Keyspace keyspace, CommandTable<NodeCall> table, CallSettingsSource callSettings, Clock clock,
-            NodeCondition condition, PauseBarrier pauseBarrier, BusyScripts busyScripts, UnitLog log,
+            NodeCondition condition, PauseBarrier pauseBarrier, BusyScripts busyScripts, UnitLog log, ActiveDefrag defrag,
             MemoryGuard memory, Spills spills, Monitors monitors, SlowLog slowLog, ObservedCalls observed, LatencyEvents latency,
             Supplier<ClusterView> view, Faults faults, Endpoints endpoints, @Nullable SourcedKeys sources,
             @Nullable ClusterIndexes clusterIndexes, Configuration configuration) {
@@ -102,6 +104,7 @@ public final class DispatchServices {
         this.pauseBarrier = pauseBarrier;
         this.log = log;
         this.memory = memory;
+        this.defrag = defrag;
         this.spills = spills;
         this.overdraft = new Overdraft(condition.budget(), keyspace, memory);
         this.demands = new Demands(table);
@@ -137,6 +140,10 @@ public final class DispatchServices {
     /** Sets what becomes of writes that this replica would refuse. */
     public void forPrimary(WritesForPrimary forwarding) {
         forPrimary = forwarding;
+    }
+
+    ActiveDefrag defrag() {
+        return defrag;
     }
 
     WritesForPrimary forPrimary() {

@@ -8,7 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Bounds the data that workers add to a full node. As in Redis, {@code maxmemory} stops neither XREADGROUP nor a script that begins with a
  * removal, so that a full queue can drain. Close to the reserve, these requests run only while the data have not grown by more than a small
- * allowance. So workers that remove as much as they add go on under any pressure. From any thread.
+ * allowance. So workers that remove as much as they add go on under any pressure. The same bound applies to the first
+ * expiry of a key. From any thread.
  */
 final class Overdraft {
 

@@ -4,17 +4,19 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryLedger;
 import io.granary.node.process.MemoryPart;
-import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.MappedSpill;
 import io.granary.node.spool.Spills;
 import io.granary.node.system.Machine;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
+import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.Group;
 import io.granary.slots.command.ReplyTooLongException;
 import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -49,12 +51,15 @@ public final class UnitMemory extends AllocationGate {
     private static final int COPIES_IN_SCRIPT = 3;
     private static final long DRAIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final long DRAIN_POLL_NANOS = 100_000;
-    private static final int FREEING_STEPS_MAX = 10_000;
+    /** The JVM frees the memory of finished compilations every five seconds. */
+    private static final long RESERVE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RESERVE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final NodeCall call;
     private final DispatchServices services;
     private final MemoryBudget budget;
     private final Demands demands;
+    private final UnitCleanup cleanup;
     private @Nullable Forecast forecast;
     /** The call of a script's command, while that runs. */
     private @Nullable NodeCall ofScript;
@@ -71,6 +76,7 @@ public final class UnitMemory extends AllocationGate {
     /** As {@link #wrote()}, but not for effects on the connection or the server, such as that of SELECT. */
     private boolean changedData;
     private boolean refused;
+    private boolean waitedInVain;
     /** Whether the latest command has allocated a long buffer. */
     private boolean buffered;
     private long reservedBytes;
@@ -86,6 +92,7 @@ public final class UnitMemory extends AllocationGate {
         this.services = services;
         budget = services.condition().budget();
         demands = services.demands();
+        cleanup = new UnitCleanup(services);
     }
 
     // ---- commands ----
@@ -127,11 +134,13 @@ public final class UnitMemory extends AllocationGate {
         dirty = false;
         wrote = false;
         changedData = false;
+        waitedInVain = false;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
         addedBytes = 0;
         baseBytes = 0;
+        cleanup.endUnit();
         if (replySpill != null) {
             replySpill.close();
             replySpill = null;
@@ -142,31 +151,35 @@ public final class UnitMemory extends AllocationGate {
 
     private void admitWrite(Command<NodeCall> command, int slot) {
         NodeCall running = running();
-        if (!wrote && Demands.overdraws(command, running.request())) {
+        if (!wrote && (Demands.overdraws(command, running.request()) || addsExpiryNearLimit(command, slot))) {
             requireOverdraft();
+        }
+        if (demands.of(command) == null) {
+            return;
         }
         long bytes = forecast().ofCommand(command, running.request(), running.database(), slot);
         reserve(ofScript == null ? bytes : bytes * COPIES_IN_SCRIPT);
     }
 
+    private boolean addsExpiryNearLimit(Command<?> command, int slot) {
+        Request request = running().request();
+        if (!demands.setsExpiry(command, request) || !services.overdraft().isExhausted()) {
+            return false;
+        }
+        SlotStore store = services.keyspace().store(running().database(), slot);
+        long record = store.find(request.bytes(), request.offset(1), request.length(1));
+        return record != SlotStore.NONE && (command.group() == Group.HASH || store.expiry(record) < 0);
+    }
+
     /** Begins a command inside EXEC or a script. */
     void beginInner(NodeCall inner, Command<?> command) {
-        // also on a replica, where no allocation asks
-        if (command.is(CommandFlag.DENYOOM) && budget.isLimited() && services.keyspace().hasRemovedTrees()
-                && budget.recount().reaches(MemoryPressure.SHORT)) {
-            freeRemoved();
-        }
         dirty = true;
         refused = false;
         interruptible = false;
         grantedPartBytes = LARGE_BYTES;
         ofScript = inner.isOfScript() ? inner : null;
-    }
-
-    /** Large values are freed in the background, which may be this very thread. A unit that moves data cannot wait for that. */
-    private void freeRemoved() {
-        for (int i = 0; i < FREEING_STEPS_MAX && services.keyspace().hasRemovedTrees() && services.keyspace().freeFlushed(); i++) {
-            LockSupport.parkNanos(1);
+        if (command.is(CommandFlag.WRITE) && budget.isLimited()) {
+            cleanup.beforeWrite(command);
         }
     }
 
@@ -228,9 +241,10 @@ public final class UnitMemory extends AllocationGate {
      * Decides on any write of a script.
      *
      * @param grownBytes what the previous write has added to the data
+     * @param netBytes by how much the script has changed the size of the data
      * @param pause suspends the script for a turn of its event loop
      */
-    public void admitScriptWrite(long grownBytes, long requestBytes, Runnable pause) {
+    public void admitScriptWrite(long grownBytes, long netBytes, long requestBytes, Runnable pause) {
         addedBytes += grownBytes;
         dirty = true;
         uncountedBytes += grownBytes + requestBytes;
@@ -247,8 +261,21 @@ public final class UnitMemory extends AllocationGate {
             if (applies() && outgrowsLog(neededBytes)) {
                 passOnEffects(pause);
             }
+            if (applies() && changedData && netBytes + neededBytes + unseenBytes() <= budget.limit().unitBytes()) {
+                awaitReserve(neededBytes, pause);
+            }
             require(neededBytes);
             grantedBytes = addedBytes + call.effects().bytes() + requestBytes + STEP_BYTES;
+        }
+    }
+
+    /** Waits while others hold the memory that a script is entitled to: the JIT compiler, or buffers that its event loop has to send. */
+    private void awaitReserve(long neededBytes, Runnable pause) {
+        long begunNanos = services.clock().nanos();
+        while (!waitedInVain && outgrowsReserve(neededBytes + unseenBytes())) {
+            pause.run();
+            LockSupport.parkNanos(RESERVE_POLL_NANOS);
+            waitedInVain = services.clock().nanos() - begunNanos > RESERVE_WAIT_NANOS;
         }
     }
 
@@ -316,13 +343,8 @@ public final class UnitMemory extends AllocationGate {
             // the room for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> !fitsAfterCollection(bytes) && lacks(bytes);
+            case JAVA_HEAP -> lacks(bytes);
         };
-    }
-
-    /** The last resort of a unit that has written: a GC pause under its locks is better than an end halfway because of garbage. */
-    private boolean fitsAfterCollection(long bytes) {
-        return wrote && budget.tryReclaim(bytes + unseenBytes() - usableReserveBytes());
     }
 
     private long usableReserveBytes() {
@@ -404,13 +426,10 @@ public final class UnitMemory extends AllocationGate {
     /** The buffers of other consumers do not count against the unit, because they give way afterwards. */
     private boolean outgrowsReserve(long bytes) {
         if (budget.roomBytes() < bytes) {
-            freeRemoved();
-            int steps = 0;
-            while (steps < FREEING_STEPS_MAX && services.keyspace().memory().trim()) {
-                steps++;
-            }
+            cleanup.releasePages();
         }
-        boolean usedUp = budget.refusesReserve(bytes);
+        // the last resort: a GC pause under the unit's locks is better than an end halfway because of garbage
+        boolean usedUp = budget.refusesReserve(bytes) && !budget.tryReclaim(bytes - usableReserveBytes());
         long nowBytes = budget.ledger().unyieldingBytes();
         baseBytes = baseBytes == 0 ? nowBytes : baseBytes;
         // consumers ask a little ahead of their need

@@ -220,7 +220,7 @@ final class ScriptCalls {
         if (!script.memory().wrote()) {
             script.memory().admitScript(ScriptMemory.heldBytes(readBytes), code.mayAdd(services.table()));
         }
-        script.memory().admitScriptWrite(grownBytes, write.extent(), watch::awaitBusyScript);
+        script.memory().admitScriptWrite(grownBytes, netBytes, write.extent(), watch::awaitBusyScript);
     }
 
     private long slotBytes() {

@@ -241,7 +241,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             return;
         }
         if (effects.isSpilled()) {
-            breakOff("the changes of a script cannot wait for the target, because " + memory.report().shortage());
+            giveWay();
             return;
         }
         if (effects.slot() == shownSlot) {
@@ -251,6 +251,13 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             write(effects, blocks);
         }
         written();
+    }
+
+    @Override
+    public synchronized void giveWay() {
+        if (!closed && broken == null) {
+            breakOff("the changes of a script cannot wait for the target, because " + memory.report().shortage());
+        }
     }
 
     /** Writes a unit. Before and after it, database 0 is selected, because the units of two slots may change places. */

@@ -1,6 +1,5 @@
 package io.granary.node.snapshot;
 
-import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.Spool;
@@ -125,10 +124,14 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     }
 
     private void giveWayIfNeeded() {
-        MemoryBudget budget = services.spools().budget();
-        if (budget.mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
-            fail(NO_MEMORY + ", because " + budget.report().shortage());
+        if (services.spools().budget().mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
+            giveWay();
         }
+    }
+
+    @Override
+    public void giveWay() {
+        fail(NO_MEMORY + ", because " + services.spools().budget().report().shortage());
     }
 
     private void fail(String reason) {

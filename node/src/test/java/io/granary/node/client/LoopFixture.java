@@ -16,6 +16,7 @@ import io.granary.node.commands.ClusterModeCommands;
 import io.granary.node.commands.ConnectionCommands;
 import io.granary.node.commands.ServerCommands;
 import io.granary.node.commands.TransactionCommands;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.condition.CallSettingsSource;
 import io.granary.node.condition.MemoryGuard;
@@ -163,7 +164,8 @@ final class LoopFixture implements AutoCloseable {
                 this::background, Clock.SYSTEM, NodeLog.silent(), faults);
         services = new DispatchServices(
                 keyspace, table, new CallSettingsSource(guard, condition, configuration), clock, condition,
-                barrier, busyScripts, units, guard, TestSpools.withoutDisk().spills(), registry.monitors(), new SlowLog(),
+                barrier, busyScripts, units, new ActiveDefrag(keyspace, condition, clock, faults, configuration), guard,
+                TestSpools.withoutDisk().spills(), registry.monitors(), new SlowLog(),
                 new ObservedCalls(configuration), new LatencyEvents(), view, faults, endpoints, sources.any() ? sources : null, null,
                 configuration);
         dispatchers = new Dispatchers(services, new BlockedRequests(), scripting.suspendable());

@@ -35,6 +35,9 @@ public final class Compaction {
         }
     }
 
+    /** After so many cells, a unit releases the lock of another slot. */
+    private static final long VISITS_INSIDE_UNIT = 1000;
+
     private final Keyspace keyspace;
     private final Reclaimer reclaimer;
     private final List<Heap> heaps;
@@ -108,9 +111,22 @@ public final class Compaction {
             if (round == null) {
                 return false;
             }
-            more = round.step(visitsMax, outOfTime);
+            more = round.step(visitsMax, outOfTime, false);
         } while (more && !outOfTime.getAsBoolean());
         return true;
+    }
+
+    /**
+     * Works without a pause, between two commands of a script or transaction. It also moves the data of the slots that this thread has
+     * locked. It skips a slot that another thread keeps locked, because that thread may be waiting for this one.
+     */
+    public void workInsideUnit(long toleratedBytes) {
+        for (int rounds = 0; rounds <= heaps.size(); rounds++) {
+            round = round != null ? round : begin(toleratedBytes);
+            while (round != null) {
+                round.step(VISITS_INSIDE_UNIT, () -> false, true);
+            }
+        }
     }
 
     private @Nullable Round begin(long toleratedBytes) {
@@ -151,7 +167,7 @@ public final class Compaction {
         }
 
         /** Takes a step. Returns false if it did not get a lock. */
-        boolean step(long visitsMax, BooleanSupplier outOfTime) {
+        boolean step(long visitsMax, BooleanSupplier outOfTime, boolean insideUnit) {
             if (evacuation.plan()) {
                 return true;
             }
@@ -168,7 +184,7 @@ public final class Compaction {
                 enter(occupied);
             } else {
                 evacuation.pauseAfter(visitsMax, outOfTime);
-                return visit();
+                return visit(insideUnit);
             }
             return true;
         }
@@ -188,13 +204,17 @@ public final class Compaction {
             stores.rewind();
         }
 
-        private boolean visit() {
+        private boolean visit(boolean insideUnit) {
             StripeLock lock = keyspace.lock(slot);
             // A command of this thread that holds the lock may still use its addresses.
-            if (lock.heldByCurrentThread() || !lock.tryLockBriefly()) {
+            if ((lock.heldByCurrentThread() && !insideUnit) || !lock.tryLockBriefly()) {
+                if (insideUnit) {
+                    enter(slot + 1);
+                }
                 return false;
             }
             try {
+                lock.settle();
                 // asked again, because only the lock keeps the database from being replaced
                 Database current = database();
                 SlotStore store = current == null ? null : current.storeIfPresent(slot);

@@ -94,8 +94,8 @@ public final class CutString {
         return copy;
     }
 
-    /** Copies the next piece to an address in {@link #memory}. Returns its length. */
-    int read(long into) {
+    /** Copies the next piece to an address in {@link #memory}. */
+    void read(long into) {
         int count = Math.min(PIECE_BYTES, length - position);
         for (int done = 0; done < count; done += PAGE_BYTES) {
             long page = (long) position + done;
@@ -110,7 +110,6 @@ public final class CutString {
             }
         }
         position += count;
-        return count;
     }
 
     int position() {

@@ -9,14 +9,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /** The long strings that a snapshot has found but not read yet, in the order in which it found them. */
 final class CutStrings {
 
-    private final Keyspace keyspace;
+    private final LockedSteps steps;
     /** For the copies of pages. They do not count as {@code used_memory}. */
     private final Heap heap;
     private final Queue<CutString> queue = new ConcurrentLinkedQueue<>();
     private final Map<Long, CutString> byRecord = new ConcurrentHashMap<>();
 
-    CutStrings(Keyspace keyspace) {
-        this.keyspace = keyspace;
+    CutStrings(Keyspace keyspace, LockedSteps steps) {
+        this.steps = steps;
         heap = new Heap(keyspace.memory());
     }
 
@@ -49,7 +49,8 @@ final class CutStrings {
         int position = string.position();
         long piece = heap.allocate(CutString.PIECE_BYTES);
         try {
-            int length = read(string, piece);
+            steps.run(string.slot(), () -> string.read(piece));
+            int length = string.position() - position;
             visitor.piece(string, position, piece, length);
             if (string.position() == string.length()) {
                 removeFirst();
@@ -60,27 +61,17 @@ final class CutStrings {
         }
     }
 
-    private int read(CutString string, long into) {
-        StripeLock lock = keyspace.lock(string.slot());
-        lock.lock();
-        try {
-            return string.read(into);
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Writers need nothing of the first string any more: it was read to its end, or they no longer know the snapshot. */
+    /** No writer uses the first string: it was read to its end, or its slot is locked. */
     private void removeFirst() {
         CutString string = queue.remove();
         byRecord.remove(string.record());
         string.close();
     }
 
-    /** Gives all strings up. The snapshot has left the databases. */
+    /** Gives all strings up. */
     void clear() {
         while (!isEmpty()) {
-            removeFirst();
+            steps.run(queue.element().slot(), this::removeFirst);
         }
     }
 }

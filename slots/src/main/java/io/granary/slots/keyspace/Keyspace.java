@@ -635,6 +635,11 @@ public final class Keyspace implements AutoCloseable {
         return new SnapshotWalk(this, slots, true, visitor);
     }
 
+    /** The snapshot that is running, if any. */
+    public @Nullable SnapshotWalk runningSnapshot() {
+        return snapshot.get();
+    }
+
     /** Begins a snapshot and returns its number. Only one snapshot runs at a time. */
     long snapshotBegins(SnapshotWalk walk) {
         if (!snapshot.compareAndSet(null, walk)) {

@@ -41,6 +41,9 @@ public interface SnapshotVisitor {
     /** Called when a slot-by-slot snapshot has shown all data of a slot. The slot is locked. */
     default void passed(int slot) {}
 
+    /** Asks the owner of the snapshot to abort it, because a writer needs the memory of the old values. Slots are locked. */
+    default void giveWay() {}
+
     /**
      * Whether the walk may show further records now. Records that writers are about to change are shown even if this method
      * returns false.

@@ -71,6 +71,7 @@ public final class SnapshotWalk {
     private final CutNotes notes;
     private final TreeWalk tree;
     private final CutStrings strings;
+    private final LockedSteps steps;
     private SnapshotPart[] parts;
 
     /** For each part, the number that its database had at the cut. SWAPDB may change it before the walk reaches the slot. */
@@ -108,7 +109,8 @@ public final class SnapshotWalk {
         this.visitor = visitor;
         this.notes = new CutNotes(keyspace.memory());
         this.tree = new TreeWalk(keyspace.memory(), notes);
-        this.strings = new CutStrings(keyspace);
+        this.steps = new LockedSteps(keyspace);
+        this.strings = new CutStrings(keyspace, steps);
     }
 
     /** A table that was flushed from its store before the walk has read it, with what clients had set for its keys. */
@@ -150,9 +152,11 @@ public final class SnapshotWalk {
     /** Aborts the snapshot. The visitor is not called again after this method has returned. */
     public void abort() {
         if (parts != null && !ended) {
+            ended = true;
+            // also before it waits for all locks, because a script that holds one may need this memory
+            releaseLargeValues();
             leave();
-            passTrees();
-            strings.clear();
+            releaseLargeValues();
             evenOut();
             keyspace.snapshotEnds(this);
         }
@@ -173,7 +177,7 @@ public final class SnapshotWalk {
         }
         keyspace.unlockAll();
         for (Flushed left = flushed.poll(); left != null; left = flushed.poll()) {
-            underLock(left.store.slot(), left.notes::clear);
+            steps.run(left.store.slot(), left.notes::clear);
             keyspace.freeLater(left.table);
         }
     }
@@ -190,6 +194,9 @@ public final class SnapshotWalk {
     }
 
     void show(SnapshotPart part, SlotStore store, NotedKeys its, long record) {
+        if (ended) {
+            return;
+        }
         boolean longString = isLongString(store, record);
         if (!longString && !store.isLarge(record)) {
             visitor.visit(numbers[part.number()], store, its, record);
@@ -231,6 +238,23 @@ public final class SnapshotWalk {
         return flushed.stream().anyMatch(each -> kept.keeps(each.table));
     }
 
+    // -- called by a script or transaction that needs memory, between its commands
+
+    /** Runs the step of the walk that waits for a lock of this thread. Returns false if there is none. */
+    public boolean help() {
+        return steps.help();
+    }
+
+    /** Whether the walk keeps long strings, which {@link Keyspace#snapshotBytes} does not count. */
+    public boolean keepsStrings() {
+        return !strings.isEmpty();
+    }
+
+    /** See {@link SnapshotVisitor#giveWay}. */
+    public void giveWay() {
+        visitor.giveWay();
+    }
+
     // -- the walk
 
     /**
@@ -253,7 +277,7 @@ public final class SnapshotWalk {
             } else if (inTree || tree.begin()) {
                 readTree();
             } else if (first != null) {
-                underLock(first.store.slot(), () -> walk(first));
+                steps.run(first.store.slot(), () -> walk(first));
             } else if (!walkNextStore() && flushed.isEmpty()) {
                 end();
             }
@@ -302,7 +326,7 @@ public final class SnapshotWalk {
     private void passTree(LeafVisitor leaves) {
         int at = tree.note().slot();
         tree.read(TREE_BYTES_UNDER_ONE_LOCK, leaves);
-        underLock(at, () -> leavesLeft = tree.pass());
+        steps.run(at, () -> leavesLeft = tree.pass());
         bytes += TREE_BYTES_UNDER_ONE_LOCK;
         keyspace.stats().leftToSnapshot(-tree.free(keyspace.removedTrees(at).heap()));
     }
@@ -313,27 +337,18 @@ public final class SnapshotWalk {
             passTree((_, _) -> { });
         }
         int at = tree.note().slot();
-        underLock(at, () -> keyspace.stats().leftToSnapshot(-tree.end(keyspace.removedTrees(at))));
+        steps.run(at, () -> keyspace.stats().leftToSnapshot(-tree.end(keyspace.removedTrees(at))));
         inTree = false;
     }
 
     /** Gives all cells of large values back to the writers without showing them. */
-    private void passTrees() {
+    private void releaseLargeValues() {
+        strings.clear();
         while (inTree || tree.begin()) {
             if (!inTree) {
                 enterTree();
             }
             endTree();
-        }
-    }
-
-    private void underLock(int slot, Runnable work) {
-        StripeLock lock = keyspace.lock(slot);
-        lock.lock();
-        try {
-            work.run();
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -348,7 +363,7 @@ public final class SnapshotWalk {
                 SlotStore store = parts[database].database().storeIfPresent(slot);
                 if (store != null) {
                     touched += store.table().touchFrom(position, BUCKETS_AHEAD);
-                    underLock(store.slot(), () -> walk(parts[database], store));
+                    steps.run(store.slot(), () -> walk(parts[database], store));
                     return true;
                 }
             }
@@ -361,7 +376,10 @@ public final class SnapshotWalk {
         if (!hasReached(slot)) {
             closeSlot();
             open = slot;
-            underLock(slot, () -> {
+            // not among the steps that a script may run, because the cut must not divide it
+            StripeLock lock = keyspace.lock(slot);
+            lock.lock();
+            try {
                 reached[slot] = true;
                 // SWAPDB exchanges databases whose keys all lie in the same slot
                 for (int i = 0; i < parts.length; i = keyspace.numbers().nextAt(slot, i)) {
@@ -371,7 +389,9 @@ public final class SnapshotWalk {
                 }
                 SlotStore store = parts[0].database().storeIfPresent(slot);
                 visitor.reached(slot, store == null ? 0 : store.size());
-            });
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -380,7 +400,7 @@ public final class SnapshotWalk {
         if (open >= 0) {
             int complete = open;
             open = -1;
-            underLock(complete, () -> visitor.passed(complete));
+            steps.run(complete, () -> visitor.passed(complete));
         }
     }
 
@@ -454,7 +474,7 @@ public final class SnapshotWalk {
         long[] from = new long[1];
         boolean[] more = {true};
         while (more[0]) {
-            underLock(store.slot(), () -> {
+            steps.run(store.slot(), () -> {
                 more[0] = store.marks.areUsedUp();
                 for (int i = 0; more[0] && i < BUCKETS_UNDER_ONE_LOCK; i++) {
                     from[0] = store.table().coverInterval(from[0], store.marks::set);

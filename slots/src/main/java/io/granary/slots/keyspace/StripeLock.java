@@ -7,6 +7,7 @@ import java.util.Queue;
 import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,6 +134,21 @@ public final class StripeLock {
             now.requirePatience();
         }
         return false;
+    }
+
+    /** As {@link #lock}, but gives up when a condition holds. Returns whether this thread holds the lock. */
+    boolean lockUnless(BooleanSupplier unneeded) {
+        long me = Thread.currentThread().threadId();
+        if ((long) OWNER.getOpaque(this) == me) {
+            enterAgain();
+            return true;
+        }
+        boolean locked = await(me, true, BUSY_NANOS);
+        while (!locked && !unneeded.getAsBoolean()) {
+            // it parks twice, because an interrupted thread returns from the first time at once
+            locked = park(me, true, 2 * PARK_NANOS);
+        }
+        return locked;
     }
 
     /** As {@link #tryLock}, but waits for a fraction of a millisecond. For work that can be done later. */

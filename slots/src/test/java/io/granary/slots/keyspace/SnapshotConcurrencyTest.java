@@ -96,6 +96,11 @@ class SnapshotConcurrencyTest {
                     store.putString(scratch, 0, key.length, hash, scratch, 512, value.length, Encoding.RAW.code, -1);
                     versions[number] = version;
                 }
+                SnapshotWalk walk = keyspace.runningSnapshot();
+                if (walk != null && dice % 2 == 0) {
+                    // as a script that needs memory
+                    walk.help();
+                }
             } finally {
                 lock.unlock();
             }

@@ -1,0 +1,96 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPart;
+import io.granary.node.process.MemoryPressure;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SnapshotWalk;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Frees the memory that a script or transaction leaves behind when it moves data: deleted values, their old versions in a snapshot, and
+ * fragmentation. Background threads usually do this, but they need the unit's locks or its event loop. It also runs on a replica and in a
+ * replay, where no allocation is refused.
+ */
+final class UnitCleanup {
+
+    private static final int FREEING_STEPS_MAX = 10_000;
+    private static final long SNAPSHOT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long POLL_NANOS = 20_000;
+
+    private final DispatchServices services;
+    private final Keyspace keyspace;
+    private final MemoryBudget budget;
+    /** The lowest size of the data's pages since the start of the unit, or since its last check. */
+    private long leastPageBytes = Long.MAX_VALUE;
+
+    UnitCleanup(DispatchServices services) {
+        this.services = services;
+        keyspace = services.keyspace();
+        budget = services.condition().budget();
+    }
+
+    void endUnit() {
+        leastPageBytes = Long.MAX_VALUE;
+    }
+
+    /** Runs between two commands, and may move any record. Only a unit that has taken many pages waits or compacts. */
+    void beforeWrite(Command<?> command) {
+        if (command.is(CommandFlag.DENYOOM) && keyspace.hasRemovedTrees() && budget.recount().reaches(MemoryPressure.SHORT)) {
+            freeRemoved();
+        }
+        long pageBytes = keyspace.memory().pageBytes();
+        leastPageBytes = Math.min(leastPageBytes, pageBytes);
+        if (pageBytes > leastPageBytes && pageBytes - leastPageBytes > toleratedBytes()) {
+            if (budget.roomBytes() < 0) {
+                shrinkSnapshot();
+                freeRemoved();
+                services.defrag().workInsideUnit(toleratedBytes());
+            }
+            leastPageBytes = keyspace.memory().pageBytes();
+        }
+    }
+
+    /** Returns deleted values and free pages to the system. It moves no record, so it may run inside a command. */
+    void releasePages() {
+        freeRemoved();
+        int steps = 0;
+        while (steps < FREEING_STEPS_MAX && keyspace.memory().trim()) {
+            steps++;
+        }
+    }
+
+    private void freeRemoved() {
+        for (int i = 0; i < FREEING_STEPS_MAX && keyspace.hasRemovedTrees() && keyspace.freeFlushed(); i++) {
+            LockSupport.parkNanos(1);
+        }
+    }
+
+    /** Lets a snapshot write its old values. If it is too slow, it is aborted, and gets help with freeing them. */
+    private void shrinkSnapshot() {
+        SnapshotWalk walk = keyspace.runningSnapshot();
+        boolean aborted = false;
+        long sinceNanos = services.clock().nanos();
+        while (walk != null && (budget.ledger().bytes(MemoryPart.SNAPSHOT) > toleratedBytes() || walk.keepsStrings())) {
+            long nowNanos = services.clock().nanos();
+            if (walk.help() && aborted) {
+                sinceNanos = nowNanos;
+            } else if (nowNanos - sinceNanos > SNAPSHOT_WAIT_NANOS) {
+                if (aborted) {
+                    return;
+                }
+                walk.giveWay();
+                aborted = true;
+                sinceNanos = nowNanos;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    private long toleratedBytes() {
+        return Math.max(MemoryBudget.SMALL_BYTES, budget.limit().keptBytes() / 2);
+    }
+}
