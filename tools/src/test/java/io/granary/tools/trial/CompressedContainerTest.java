@@ -124,9 +124,9 @@ class CompressedContainerTest {
         return Connection.open(node.address(), 300_000);
     }
 
-    /** It compresses to about a quarter. */
+    /** It compresses to about a quarter. The lengths vary, or an expiry could move all records to the next size class. */
     private static String value(int number) {
-        byte[] token = new byte[600];
+        byte[] token = new byte[540 + Math.floorMod(number, 128)];
         new SplittableRandom(~(long) number << Integer.SIZE).nextBytes(token);
         return SESSIONS.value(number) + Base64.getEncoder().encodeToString(token);
     }

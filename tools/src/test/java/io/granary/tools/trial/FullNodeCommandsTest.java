@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The oracle of the memory limit for commands. Each command of the table that uses data runs on a {@link LargeValue} that exceeds the free
  * memory of a {@link LimitedNode}: alone, in a transaction, and in a script. The resident size that Linux reports stays within the limit,
- * and a refused request changes nothing. At the end, the process is killed, and must load the same data within the same limit.
+ * and a refused request changes nothing. A refused command then gets more and more memory, and must also stay within the first limit that
+ * admits it. At the end, the process is killed, and must load the same data within the same limit.
  *
  * <p>Only the soak test runs the JIT warm-up. {@code -Dgranary.values=LIST,SET} chooses the values.
  */
@@ -38,12 +40,26 @@ class FullNodeCommandsTest {
 
     /** Four steps of the budget, of which two are the reserve. With less, the node would refuse all writes. */
     private static final long FREE_BYTES = 32L << 20;
+    private static final long RAISE_BYTES = 16L << 20;
+    private static final long RAISED_BYTES_MAX = 7L * LargeValue.BYTES;
+    /** Runs a request on each copy of a record. */
+    private static final String ON_COPIES = """
+            for copy = 1, ARGV[1] do
+                local request = {}
+                for i = 2, #ARGV do request[i - 1] = ARGV[i]:sub(1, 3) == '{k}' and ARGV[i] .. copy or ARGV[i] end
+                redis.call(unpack(request))
+            end""";
+    private static final String RESTORE_COPIES = """
+            for copy = 1, ARGV[1] do
+                redis.call('COPY', KEYS[1], KEYS[2] .. copy, 'REPLACE')
+                redis.call('DEL', KEYS[3] .. copy)
+            end""";
     private static final String ORIGINAL = "{k}original";
     /** These commands need a payload, a number, a missing key or other state. Their requests run, but may all get an error. */
     private static final String WITHOUT_REQUEST = "RESTORE.*|.*LOAD(CHUNK|VALUE|PARTS)|HIMPORT SET|HSETC|BITCONVERT|BITROAROP|H?INCR.*"
             + "|DECR.*|LCS|OBJECT FREQ|SOURCE REFRESH|VADD|.*(CREATE|RESERVE)|CMS.INIT.*|FT.(?!SEARCH|AGGREGATE).*";
 
-    private enum Form { ALONE, TRANSACTION, SCRIPT, SCRIPT_AFTER_WRITE }
+    private enum Form { ALONE, TRANSACTION, SCRIPT, SCRIPT_AFTER_WRITE, SCRIPT_ON_COPIES }
 
     @TempDir
     private Path directory;
@@ -51,6 +67,8 @@ class FullNodeCommandsTest {
     /** The target of MIGRATE. */
     private Connection other;
     private int otherPort;
+    /** The commands that are repeated with more memory. */
+    private String raised = ".*";
     private final List<String> violations = new ArrayList<>();
     /** For each command without a valid request so far: its latest error. */
     private final Map<String, String> unreached = new TreeMap<>();
@@ -58,20 +76,22 @@ class FullNodeCommandsTest {
     @Test
     @Tag("system")
     void commandsOfQueuesStayWithinTheLimitAndARefusalChangesNothing() throws IOException {
+        raised = "MIGRATE";
         run(false, List.of(LargeValue.CLUSTER_DOCUMENTS, LargeValue.LONG_FIELD, LargeValue.LONG_ENTRY, LargeValue.LIST));
     }
 
     @Test
     @Tag("soak")
     void allCommandsStayWithinTheLimitAndARefusalChangesNothing() throws IOException {
-        run(true, List.of(LargeValue.values()));
+        run(true, Stream.of(LargeValue.values()).filter(value -> !value.isRecord()).toList());
     }
 
     /** These values fit, but a command that expands them does not. */
     @Test
     @Tag("soak")
     void commandsOnCompressedValuesStayWithinTheLimitAndARefusalChangesNothing() throws IOException {
-        run(false, List.of(LargeValue.LIST, LargeValue.STREAM), "compression=yes");
+        run(false, List.of(LargeValue.LIST, LargeValue.STREAM, LargeValue.SMALL_DOCUMENTS, LargeValue.STRING_RECORD,
+                LargeValue.LIST_RECORD, LargeValue.HASH_RECORD, LargeValue.JSON_RECORD), "compression=yes");
     }
 
     /** @param directives each as {@code name=value} */
@@ -123,6 +143,10 @@ class FullNodeCommandsTest {
         long begunNanos = System.nanoTime();
         create(value);
         String fresh = restore();
+        restoreCopies(value);
+        if (compresses()) {
+            node.awaitUntil(() -> node.info("memory", "compression_saved_bytes") > FREE_BYTES);
+        }
         int requests = 0;
         int refusals = 0;
         for (Command<?> command : commands) {
@@ -132,20 +156,27 @@ class FullNodeCommandsTest {
                 fresh = restore();
             }
             for (String request : value.requests(command)) {
-                for (Form form : Form.values()) {
-                    Frame reply = check(value, form, request.replace(LargeValue.PORT, Integer.toString(otherPort)));
+                for (Form form : EnumSet.range(Form.ALONE, Form.SCRIPT_AFTER_WRITE)) {
+                    Frame reply = check(value, form, request, FREE_BYTES);
                     requests++;
                     refusals += isRefusal(reply) ? 1 : 0;
-                    if (command.is(CommandFlag.WRITE) && !shape().equals(fresh)) {
+                    // of each command, one accepted and one refused request run in all forms
+                    boolean invalid = reply.isError() && !isRefusal(reply);
+                    boolean chosen = form == Form.ALONE && !invalid && outcomes.add(isRefusal(reply));
+                    if (chosen && isRefusal(reply) && command.name().matches(raised)) {
+                        raiseUntilAccepted(value, request);
+                    } else if (chosen && value.isRecord()) {
+                        checkOnCopies(value, command, request);
+                    }
+                    if (command.is(CommandFlag.WRITE) && (value.isRecord() || !shape().equals(fresh))) {
                         fresh = restore();
                     }
-                    if (form == Form.ALONE && reply.isError() && !isRefusal(reply)) {
+                    if (form == Form.ALONE && invalid) {
                         unreached.replace(command.name(), request + ": " + reply.text());
                         break;
                     }
                     unreached.remove(command.name());
-                    // of each command, one accepted and one refused request run in all forms
-                    if (form == Form.ALONE && !outcomes.add(isRefusal(reply))) {
+                    if (form == Form.ALONE && !chosen) {
                         break;
                     }
                 }
@@ -154,21 +185,52 @@ class FullNodeCommandsTest {
         System.out.printf("%s: %d requests, %d refused, %.1f s%n", value, requests, refusals, (System.nanoTime() - begunNanos) / 1e9);
     }
 
+    /** Some requests, such as SRANDMEMBER with repetitions, fit in none of these limits. */
+    private void raiseUntilAccepted(LargeValue value, String request) throws IOException {
+        long freeBytes = FREE_BYTES;
+        Frame reply;
+        do {
+            freeBytes += RAISE_BYTES;
+            reply = check(value, Form.ALONE, request, freeBytes);
+        } while (isRefusal(reply) && freeBytes < RAISED_BYTES_MAX);
+        if (request.startsWith("MIGRATE") && !other.ask("INFO", "keyspace").text().contains("keys=1")) {
+            violated(value + ": MIGRATE has not moved the key: " + reply.text());
+        }
+    }
+
+    /** No command adds much to a record, so the script fits unless it leaves the copies expanded. */
+    private void checkOnCopies(LargeValue value, Command<?> command, String request) throws IOException {
+        if (isRefusal(check(value, Form.SCRIPT_ON_COPIES, value.copies() + " " + request, FREE_BYTES))) {
+            violated(value + ", " + request + ": refused for the copies");
+        }
+        if (command.is(CommandFlag.WRITE)) {
+            restoreCopies(value);
+        }
+    }
+
+    private void restoreCopies(LargeValue value) {
+        if (value.isRecord()) {
+            node.limit(LimitedNode.WIDE_BYTES);
+            assertThat(node.client().cli("EVAL", RESTORE_COPIES, "3", ORIGINAL, KEY, TARGET, Integer.toString(value.copies())))
+                    .isEqualTo("(nil)");
+        }
+    }
+
     private void violated(String rule) {
         // at once, because the node may not survive
         System.out.println(rule);
         violations.add(rule);
     }
 
-    private Frame check(LargeValue value, Form form, String request) throws IOException {
-        String what = value + ", " + form + ", " + request + ": ";
+    private Frame check(LargeValue value, Form form, String request, long freeBytes) throws IOException {
+        String what = "%s, %s, %d MB free, %.200s: ".formatted(value, form, freeBytes >> 20, request);
         String before = state();
         other.ask("FLUSHALL");
-        node.leaveFree(FREE_BYTES);
+        node.leaveFree(freeBytes);
         LimitedNode.Peak peak = node.new Peak();
         Frame reply;
         try {
-            reply = send(form, request);
+            reply = send(form, request.replace(LargeValue.PORT, Integer.toString(otherPort)));
         } catch (RuntimeException | AssertionError closed) {
             violated(what + "the reply is lost: " + closed);
             node.reconnect();
@@ -194,6 +256,8 @@ class FullNodeCommandsTest {
             case ALONE -> ask(request);
             case SCRIPT -> ask("EVAL return({redis.call(unpack(ARGV)),redis.call('INCR','{k}writes')})[1] 0 " + request);
             case SCRIPT_AFTER_WRITE -> ask("EVAL redis.call('INCR','{k}writes');return(redis.call(unpack(ARGV))) 0 " + request);
+            case SCRIPT_ON_COPIES -> node.client()
+                    .ask(Stream.concat(Stream.of("EVAL", ON_COPIES, "0"), Stream.of(request.split(" ", -1))).toArray(String[]::new));
             case TRANSACTION -> {
                 Stream.of("MULTI", "INCR {k}writes", request).forEach(this::ask);
                 Frame replies = ask("EXEC");
@@ -209,7 +273,7 @@ class FullNodeCommandsTest {
     private void create(LargeValue value) {
         node.limit(LimitedNode.WIDE_BYTES);
         ask("KEYS *").items().forEach(key -> ask("DEL " + key.text()));
-        value.creation(ORIGINAL).gather(Gatherers.windowFixed(100)).forEach(batch -> {
+        value.creation(ORIGINAL, compresses()).gather(Gatherers.windowFixed(100)).forEach(batch -> {
             batch.forEach(node.client()::request);
             batch.forEach(request -> assertThat(node.client().frame()).as(request[0]).isNotInstanceOf(Frame.ErrorFrame.class));
         });

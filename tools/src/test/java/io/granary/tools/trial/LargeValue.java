@@ -4,6 +4,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Parameter;
 import io.granary.slots.command.ParameterType;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +44,14 @@ enum LargeValue {
     LONG_DOCUMENT("SEARCH", "FT.CREATE {k}json ON JSON PREFIX 1 {k}doc SCHEMA .n AS n NUMERIC; JSON.SET {k}doc . {\"n\":1,\"f\":\"$\"}",
             LargeValue.BYTES, "index={k}json query=* options=LOAD~* key={k}doc"),
     CLUSTER_DOCUMENTS("SEARCH", "FT.CREATE 1 PREFIX 1 doc SCHEMA n NUMERIC; HSET doc# n 1 f $", LargeValue.BYTES / 10,
-            "query=* options=LOAD~* key=doc0");
+            "query=* options=LOAD~* key=doc0"),
+    SMALL_DOCUMENTS("SEARCH", "FT.CREATE {k}small PREFIX 1 {k}small SCHEMA n NUMERIC; HSET {k}small# n 1 f $", LargeValue.PACKED_BYTES,
+            "index={k}small query=* options=LOAD~* key={k}small0"),
+    /** The longest records that can be compressed. Only their {@link #copies} are large together. */
+    STRING_RECORD("STRING BITMAP GENERIC", "SET @ $", 60_000, "encoding=u8"),
+    LIST_RECORD("LIST", "RPUSH @ $; RPUSH @ 1", LargeValue.PACKED_BYTES, ""),
+    HASH_RECORD("HASH", "HSET @ f $ 1 1", LargeValue.PACKED_BYTES, ""),
+    JSON_RECORD("JSON", JSON.requests, LargeValue.PACKED_BYTES, "path=$,$[0][*] value=\"1\",1 index=0");
 
     static final int BYTES = 48_000_000;
     static final String KEY = "{k}large";
@@ -51,6 +59,9 @@ enum LargeValue {
     static final String PORT = "@port";
     static final String TARGET = "{k}target";
 
+    private static final int PACKED_BYTES = 8000;
+    /** Only this part of a compressible element is random. */
+    private static final int RANDOM_DIVISOR = 20;
     private static final String OF_STREAM = "start=- end=+ id=0-1,>,* min-idle-time=0 milliseconds=1 last-id=99999";
     /** Parameters that are not named here get 1. A comma separates alternatives, and a tilde words. */
     private static final String COMMON = "count=99999,-99999 limit=99999 start=0 stop=-1 end=-1 cursor=0 pattern=* seconds=9999 "
@@ -76,27 +87,41 @@ enum LargeValue {
         return groups.contains(command.group().name());
     }
 
-    /** The requests that make the value. Its text cannot be compressed. */
-    Stream<String[]> creation(String key) {
+    boolean isRecord() {
+        return name().endsWith("_RECORD");
+    }
+
+    /** So many copies of the value have {@link #BYTES}. */
+    int copies() {
+        return isRecord() ? BYTES / elementBytes : 1;
+    }
+
+    /** The requests that make the value. */
+    Stream<String[]> creation(String key, boolean compressible) {
         Random random = new Random(1);
         return Stream.of(requests.replace("@", key).split("; ", -1))
-                .flatMap(request -> IntStream.range(0, request.contains("$") ? BYTES / elementBytes : 1).mapToObj(i -> {
+                .flatMap(request -> IntStream.range(0, request.contains("$") && !isRecord() ? BYTES / elementBytes : 1).mapToObj(i -> {
                     String text = request.replace("#000000", Long.toString(i * 1_000_000L)).replace("#", Integer.toString(i));
-                    return Stream.of(text.split(" ", -1)).map(word -> word.contains("$") ? word.replace("$", element(random)) : word)
+                    return Stream.of(text.split(" ", -1))
+                            .map(word -> word.contains("$") ? word.replace("$", element(random, compressible)) : word)
                             .toArray(String[]::new);
                 }));
     }
 
-    private String element(Random random) {
+    private String element(Random random, boolean compressible) {
         byte[] bytes = new byte[elementBytes / 4 * 3];
         random.nextBytes(bytes);
+        if (compressible) {
+            Arrays.fill(bytes, bytes.length / RANDOM_DIVISOR, bytes.length, (byte) 0);
+        }
         return Base64.getUrlEncoder().encodeToString(bytes);
     }
 
     /** Requests from the synopsis of a command: the shortest one, and one for each option and alternative. */
     List<String> requests(Command<?> command) {
         return forms(command.syntax().parameters()).stream().map(form -> (command.name() + " " + form).replaceAll(" +", " ").strip())
-                .distinct().toList();
+                // the timeout of MIGRATE is in milliseconds, that of the blocking commands in seconds
+                .map(request -> request.replaceFirst("(" + PORT + " \\S+ 1) 1", "$1 60000")).distinct().toList();
     }
 
     private List<String> forms(List<Parameter> sequence) {
@@ -119,6 +144,8 @@ enum LargeValue {
             case BLOCK -> forms(parameter.parts());
             default -> arguments.getOrDefault(parameter.name(), List.of(parameter.type() == ParameterType.KEY ? KEY : "1"));
         };
-        return values.stream().map(value -> Objects.requireNonNullElse(parameter.token(), "") + " " + value).toList();
+        boolean repeats = isRecord() && parameter.multiple() && parameter.type() == ParameterType.KEY;
+        return Stream.concat(values.stream(), repeats ? Stream.of((KEY + " ").repeat(copies())) : Stream.empty())
+                .map(value -> Objects.requireNonNullElse(parameter.token(), "") + " " + value).toList();
     }
 }
