@@ -3,7 +3,9 @@ package io.granary.modules.search.rows;
 import io.granary.modules.search.expression.MissingValueException;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.packed.NativeBytes;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -118,8 +120,13 @@ public final class Aggregation implements AutoCloseable {
     private void keep(ReplyWriter reply, long mark) {
         NativeBytes kept = earlier == null ? NativeBytes.shared() : earlier;
         earlier = kept;
-        if (kept.length() + reply.buffer().size() - mark > PART_BYTES_MAX) {
+        long addedBytes = reply.buffer().size() - mark;
+        if (kept.length() + addedBytes > PART_BYTES_MAX) {
             throw new CommandException("The reply is longer than " + PART_BYTES_MAX / MEGABYTE + " MB. Use LIMIT or WITHCURSOR");
+        }
+        // the allocator refuses no buffer of a search, because a search also indexes
+        if (addedBytes > 0 && kept.length() + addedBytes > MEGABYTE && JavaHeap.exceedsBudget(addedBytes, true)) {
+            throw Errors.BEYOND_LIMIT;
         }
         reply.buffer().cut(mark, rowsOfStep -> kept.append(rowsOfStep, 0, rowsOfStep.byteSize()));
     }
