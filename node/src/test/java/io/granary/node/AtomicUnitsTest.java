@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -366,19 +367,24 @@ class AtomicUnitsTest {
     @Simulated
     void expiriesCannotGrowAFullNodeWithoutBound(@TempDir Path directory) {
         onNode(directory, client -> {
-            ask(client, "SET 1000 " + JOB);
-            String usage = ask(client, "MEMORY USAGE 1000").text();
-            String value = JOB + "x".repeat((int) IntStream.range(1, 1000).takeWhile(added -> {
-                ask(client, "SET 1000 " + JOB + "x".repeat(added));
-                return ask(client, "MEMORY USAGE 1000").text().equals(usage);
-            }).count());
-            IntStream.range(1000, 3500).forEach(key -> ask(client, "SET " + key + " " + value));
+            String set = "for key = ARGV[1], ARGV[2] do redis.call('SET', key, ('x'):rep(ARGV[3])) end";
+            IntFunction<String> usage = length -> {
+                ask(client, "SET 10000 " + "x".repeat(length));
+                return ask(client, "MEMORY USAGE 10000").text();
+            };
+            String least = usage.apply(2000);
+            int fitting = IntStream.range(2000, 2300).takeWhile(length -> usage.apply(length).equals(least)).max().orElseThrow();
+            ask(client, "DEL 10000");
+            IntStream.range(10, 30).forEach(i -> client.ask("EVAL", set, "0", i + "000", i + "999", Integer.toString(fitting)));
+            await().until(() -> info(client, "mem_budget_log") < 12 * MB);
             client.configure("maxmemory", "1mb");
-            leaveFree(client, 4);
+            leaveFree(client, 3);
 
-            assertThat(IntStream.range(1000, 3500).mapToObj(key -> ask(client, "EXPIRE " + key + " 9000").text().split(" ", -1)[0]))
-                    .containsOnly("1", "OOM");
-            assertThat(ask(client, "EXPIRE 1000 9999").text()).as("a renewal").isEqualTo("1");
+            assertThat(IntStream.range(10_000, 29_000).mapToObj(key -> ask(client, "EXPIRE " + key + " 9000")).filter(Frame::isError)
+                    .findFirst().orElseThrow().text()).startsWith("OOM");
+            assertThat(ask(client, "EXPIRE 10000 9999").text()).as("a renewal").isEqualTo("1");
+            assertThat(ask(client, "EXPIRE 29999 9999 XX").text()).isEqualTo("0");
+            assertThat(ask(client, "EXPIRE 29999 0").text()).as("a deletion").isEqualTo("1");
         });
     }
 

@@ -120,10 +120,10 @@ public final class ActiveDefrag {
      * another size leaves gaps, and its locks keep housekeeping from closing them. It may wait for the turn although it holds these locks,
      * because the owner of the turn gives up on a lock.
      */
-    public void workInsideUnit(long toleratedBytes) {
+    public void workInsideUnit(long toleratedBytes, long targetPageBytes) {
         turn.lock();
         try {
-            compaction.workInsideUnit(toleratedBytes);
+            compaction.workInsideUnit(toleratedBytes, targetPageBytes);
         } catch (RuntimeException | Error fault) {
             faults.fatal("compaction", fault);
         } finally {

@@ -172,10 +172,15 @@ final class Demands {
         return DELETING.contains(command.name());
     }
 
-    /** Whether a request may give its key or its fields an expiry in spite of {@code maxmemory}. The first one takes memory. */
-    boolean setsExpiry(Command<?> command, Request request) {
-        return expiring[command.index()] && request.count() > 2 && !request.is(2, "PERSIST")
-                && !request.is(2, "FIELDS");
+    /** Whether a command sets the expiry of a key or of fields in spite of {@code maxmemory}. The first expiry takes memory. */
+    boolean isExpiring(Command<?> command) {
+        return expiring[command.index()];
+    }
+
+    /** False if a request of such a command only reads, deletes or renews. */
+    static boolean mayAddExpiry(Request request) {
+        return request.count() > 2 && Stream.of("PERSIST", "FIELDS", "0", "-1").noneMatch(word -> request.is(2, word))
+                && (request.count() == 3 || !(request.is(3, "XX") || request.is(3, "GT")));
     }
 
     boolean isForecastAlone(Command<?> command) {

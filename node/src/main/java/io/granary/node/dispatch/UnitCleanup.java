@@ -26,6 +26,8 @@ final class UnitCleanup {
     private final MemoryBudget budget;
     /** The lowest size of the data's pages since the start of the unit, or since its last check. */
     private long leastPageBytes = Long.MAX_VALUE;
+    /** Whether the unit has waited in vain for an aborted snapshot. */
+    private boolean snapshotIsStuck;
 
     UnitCleanup(DispatchServices services) {
         this.services = services;
@@ -34,6 +36,7 @@ final class UnitCleanup {
     }
 
     void endUnit() {
+        snapshotIsStuck = false;
         leastPageBytes = Long.MAX_VALUE;
     }
 
@@ -48,7 +51,7 @@ final class UnitCleanup {
             if (budget.roomBytes() < 0) {
                 shrinkSnapshot();
                 freeRemoved();
-                services.defrag().workInsideUnit(toleratedBytes());
+                services.defrag().workInsideUnit(toleratedBytes(), leastPageBytes);
             }
             leastPageBytes = keyspace.memory().pageBytes();
         }
@@ -72,14 +75,16 @@ final class UnitCleanup {
     /** Lets a snapshot write its old values. If it is too slow, it is aborted, and gets help with freeing them. */
     private void shrinkSnapshot() {
         SnapshotWalk walk = keyspace.runningSnapshot();
-        boolean aborted = false;
+        boolean aborted = snapshotIsStuck;
         long sinceNanos = services.clock().nanos();
-        while (walk != null && (budget.ledger().bytes(MemoryPart.SNAPSHOT) > toleratedBytes() || walk.keepsStrings())) {
+        while (walk != null && budget.ledger().bytes(MemoryPart.SNAPSHOT) + walk.retainedStringBytes() > toleratedBytes()) {
             long nowNanos = services.clock().nanos();
             if (walk.help() && aborted) {
                 sinceNanos = nowNanos;
-            } else if (nowNanos - sinceNanos > SNAPSHOT_WAIT_NANOS) {
+                snapshotIsStuck = false;
+            } else if (snapshotIsStuck || nowNanos - sinceNanos > SNAPSHOT_WAIT_NANOS) {
                 if (aborted) {
+                    snapshotIsStuck = true;
                     return;
                 }
                 walk.giveWay();

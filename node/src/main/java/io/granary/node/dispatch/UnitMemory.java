@@ -163,7 +163,7 @@ public final class UnitMemory extends AllocationGate {
 
     private boolean addsExpiryNearLimit(Command<?> command, int slot) {
         Request request = running().request();
-        if (!demands.setsExpiry(command, request) || !services.overdraft().isExhausted()) {
+        if (!demands.isExpiring(command) || !services.overdraft().isExhausted() || !Demands.mayAddExpiry(request)) {
             return false;
         }
         SlotStore store = services.keyspace().store(running().database(), slot);

@@ -119,11 +119,13 @@ public final class Compaction {
     /**
      * Works without a pause, between two commands of a script or transaction. It also moves the data of the slots that this thread has
      * locked. It skips a slot that another thread keeps locked, because that thread may be waiting for this one.
+     *
+     * @param targetPageBytes it stops when the data take no more pages than this, so the unit regains only what it has taken
      */
-    public void workInsideUnit(long toleratedBytes) {
-        for (int rounds = 0; rounds <= heaps.size(); rounds++) {
+    public void workInsideUnit(long toleratedBytes, long targetPageBytes) {
+        for (int rounds = 0; rounds <= heaps.size() && keyspace.memory().pageBytes() > targetPageBytes; rounds++) {
             round = round != null ? round : begin(toleratedBytes);
-            while (round != null) {
+            while (round != null && keyspace.memory().pageBytes() > targetPageBytes) {
                 round.step(VISITS_INSIDE_UNIT, () -> false, true);
             }
         }

@@ -112,6 +112,11 @@ public final class CutString {
         position += count;
     }
 
+    /** The length if the key no longer uses the record, otherwise 0. Without the lock, this is a hint. */
+    long orphanedBytes() {
+        return ofRecord.isOnlyPinned(record) ? length : 0;
+    }
+
     int position() {
         return position;
     }

@@ -20,6 +20,11 @@ final class CutStrings {
         heap = new Heap(keyspace.memory());
     }
 
+    /** About the memory that only the snapshot needs. From any thread. */
+    long retainedBytes() {
+        return heap.usedBytes() + queue.stream().mapToLong(CutString::orphanedBytes).sum();
+    }
+
     // -- with the slot's lock held; both methods may run out of memory
 
     /** Takes the cut of a string. */

@@ -245,9 +245,9 @@ public final class SnapshotWalk {
         return steps.help();
     }
 
-    /** Whether the walk keeps long strings, which {@link Keyspace#snapshotBytes} does not count. */
-    public boolean keepsStrings() {
-        return !strings.isEmpty();
+    /** The old versions of long strings, which {@link Keyspace#snapshotBytes} does not count. */
+    public long retainedStringBytes() {
+        return strings.retainedBytes();
     }
 
     /** See {@link SnapshotVisitor#giveWay}. */

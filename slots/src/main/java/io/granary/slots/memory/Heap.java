@@ -246,6 +246,11 @@ public final class Heap {
         addUsers((int) (offset >>> PageTable.PAGE_LOG), -1);
     }
 
+    /** Whether an allocation with one pin has been freed. */
+    public boolean isOnlyPinned(long offset) {
+        return table.used((int) (offset >>> PageTable.PAGE_LOG)) == 1;
+    }
+
     /** The users of a run are its owner and its pins. The last one frees the pages. */
     private void addUsers(int page, int added) {
         lock.lock();

@@ -308,8 +308,10 @@ class FullNodeCommandsTest {
     }
 
     private String state() {
-        return (compresses() ? length() : ask("MEMORY USAGE " + KEY)) + " " + ask("DBSIZE") + node.client().cli("GET", "{k}writes")
-                + node.info("replication", "master_repl_offset");
+        // a new dictionary advances the replication offset
+        String ofValue = compresses() ? length() + node.client().cli("XPENDING", KEY, "1") + ask("PEXPIRETIME " + KEY)
+                : ask("MEMORY USAGE " + KEY) + " " + node.info("replication", "master_repl_offset");
+        return ofValue + " " + ask("DBSIZE") + node.client().cli("GET", "{k}writes");
     }
 
     private Frame ask(String request) {
