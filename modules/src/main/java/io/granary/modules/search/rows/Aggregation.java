@@ -124,8 +124,9 @@ public final class Aggregation implements AutoCloseable {
         if (kept.length() + addedBytes > PART_BYTES_MAX) {
             throw new CommandException("The reply is longer than " + PART_BYTES_MAX / MEGABYTE + " MB. Use LIMIT or WITHCURSOR");
         }
-        // the allocator refuses no buffer of a search, because a search also indexes
-        if (addedBytes > 0 && kept.length() + addedBytes > MEGABYTE && JavaHeap.exceedsBudget(addedBytes, true)) {
+        // The allocator refuses no buffer of a search, because a search also indexes. The last step copies all rows into the reply.
+        long neededBytes = kept.length() + 2 * addedBytes;
+        if (addedBytes > 0 && neededBytes > MEGABYTE && JavaHeap.exceedsBudget(neededBytes, true)) {
             throw Errors.BEYOND_LIMIT;
         }
         reply.buffer().cut(mark, rowsOfStep -> kept.append(rowsOfStep, 0, rowsOfStep.byteSize()));

@@ -126,8 +126,8 @@ final class LaterReplies {
     ByteBuf write(Consumer<ReplyWriter> writer) {
         try (ReplyBuffer replies = new ReplyBuffer(allocator.get())) {
             replies.watch(bytes -> {
-                // the reply is copied to its connection, or decoded
-                if (budget.refuses(bytes + ReplyBuffer.WATCHED_BYTES)) {
+                // The reply is copied to its connection, or decoded. It keeps a distance from the reserve, where its client is closed.
+                if (budget.refuses(bytes + Math.min(bytes, budget.limit().reserveBytes()) + ReplyBuffer.WATCHED_BYTES)) {
                     throw Errors.BEYOND_LIMIT;
                 }
             });

@@ -4,6 +4,9 @@ import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.rows.RowMemory;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.AllocationGate;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +66,10 @@ final class ShardQuestion implements AutoCloseable {
         requireRoom();
         try {
             memory.take(bytes);
+            // the merge copies all decoded replies into rows
+            if (memory.used() > AllocationGate.LARGE_BYTES && JavaHeap.exceedsBudget(bytes + memory.used(), true)) {
+                throw Errors.BEYOND_LIMIT;
+            }
         } catch (CommandException full) {
             refusal = full;
             throw full;
