@@ -135,14 +135,21 @@ final class GatheredReplies implements AutoCloseable {
             }
             source = null;
             from.waiting.remove(this);
-            // The number of a closed socket may already belong to another client.
-            int sent = socket.isOpen() ? trySend(from.segment.address() + offset) : bytes;
-            int rest = bytes - sent;
-            if (rest > 0) {
-                ByteBuf copy = context().alloc().directBuffer(rest, rest).writeBytes(from.buffer, offset + sent, rest);
-                context().writeAndFlush(copy, context().voidPromise());
+            try {
+                // The number of a closed socket may already belong to another client.
+                int sent = socket.isOpen() ? trySend(from.segment.address() + offset) : bytes;
+                int rest = bytes - sent;
+                if (rest > 0) {
+                    ByteBuf copy = context().alloc().directBuffer(rest, rest).writeBytes(from.buffer, offset + sent, rest);
+                    context().writeAndFlush(copy, context().voidPromise());
+                }
+            } catch (RuntimeException | Error fault) {
+                // No reply may follow an incomplete one, and the caller may be serving another client.
+                context().fireExceptionCaught(fault);
+                context().close();
+            } finally {
+                bytes = 0;
             }
-            bytes = 0;
         }
 
         private int trySend(long address) {

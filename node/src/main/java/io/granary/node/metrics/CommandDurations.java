@@ -40,24 +40,27 @@ final class CommandDurations {
     }
 
     private synchronized void emptyNotes() {
-        countNotes();
-        counted = 0;
-        noted.setRelease(0);
+        try {
+            countNotes();
+        } finally {
+            counted = 0;
+            noted.setRelease(0);
+        }
     }
 
     @GuardedBy("this")
     private void countNotes() {
         int end = noted.getAcquire();
-        for (int i = counted; i < end; i++) {
-            int command = (char) notes[i];
+        while (counted < end) {
+            long note = notes[counted++];
+            int command = (char) note;
             LatencyHistogram histogram = histograms[command];
             if (histogram == null) {
                 histogram = new LatencyHistogram();
                 histograms[command] = histogram;
             }
-            histogram.record(notes[i] >>> COMMAND_BITS);
+            histogram.record(note >>> COMMAND_BITS);
         }
-        counted = end;
     }
 
     synchronized void addTo(LatencyHistogram sum, int command) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -166,6 +167,26 @@ class GatheredRepliesTest {
             client.context.close();
         });
         client.expect("123");
+    }
+
+    @Test
+    void aFullSocketWithoutMemoryForTheRestClosesOnlyItsOwnConnection() throws Exception {
+        Client full = new Client();
+        Client other = new Client();
+        full.context.channel().config().setAllocator(new PooledByteBufAllocator() {
+            @Override
+            public ByteBuf directBuffer(int capacity, int capacityMax) {
+                throw new OutOfMemoryError("no direct memory");
+            }
+        });
+        for (int i = 0; i < 1000 && full.context.channel().isOpen(); i++) {
+            inOneTurn(() -> {
+                full.reply("x".repeat(10_000), true);
+                other.reply("y", true);
+            });
+            other.expect("y");
+        }
+        assertThat(full.context.channel().isOpen()).isFalse();
     }
 
     /** After an I/O error, Netty closes a socket without its handlers. */
