@@ -98,7 +98,8 @@ public final class StripeLock {
      */
     public void prefetch() {
         firstField = 0;
-        lastField = 0;
+        // References are stored after all other fields, possibly in a further cache line.
+        lastField = unsettled == null ? 0 : 1;
     }
 
     /** @throws HeldLongException if a script holds the lock for long and this thread must not wait */
