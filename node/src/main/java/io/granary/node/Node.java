@@ -414,6 +414,11 @@ public final class Node implements Server {
     }
 
     @Override
+    public boolean hasBusyScript() {
+        return condition.scriptsBusy();
+    }
+
+    @Override
     public long applicationCommands() {
         return observability.applicationCommands();
     }

@@ -41,6 +41,11 @@ final class RehearsingNode implements Server, Rehearsal.Subject {
     }
 
     @Override
+    public boolean hasBusyScript() {
+        return node.hasBusyScript();
+    }
+
+    @Override
     public long applicationCommands() {
         return node.applicationCommands();
     }

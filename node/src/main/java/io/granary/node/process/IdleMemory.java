@@ -4,6 +4,7 @@ import io.granary.node.system.Machine;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryUsage;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,17 +38,21 @@ final class IdleMemory {
 
     private final double idleCpuSeconds;
     private final LongSupplier applicationCommands;
+    private final BooleanSupplier hasBusyScript;
     private final @Nullable MemoryPoolMXBean young = pool("Eden Space");
     private final @Nullable MemoryPoolMXBean old = pool("Tenured Gen");
     private @Nullable FreePages pages;
     private double cpuSeconds = Double.NEGATIVE_INFINITY;
     private long commands;
+    /** Whether the previous call has already found much garbage. */
+    private boolean postponed;
 
     /** What was alive after the last collection in idle time. A collection during a large script says nothing about the time after it. */
     private long idleLiveBytes;
 
     /** @param periodMs the time between two calls of {@link #look} */
-    IdleMemory(long periodMs, LongSupplier applicationCommands) {
+    IdleMemory(long periodMs, LongSupplier applicationCommands, BooleanSupplier hasBusyScript) {
+        this.hasBusyScript = hasBusyScript;
         this.applicationCommands = applicationCommands;
         idleCpuSeconds = periodMs / 1000.0 * IDLE_SHARE;
     }
@@ -66,9 +71,13 @@ final class IdleMemory {
         long commandsBefore = commands;
         commands = applicationCommands.getAsLong();
         boolean calm = cpuSeconds - before < idleCpuSeconds;
+        boolean overdue = old != null && isOverdue(old, calm);
+        // The growth may belong to a running request. Collecting that would take seconds, and would free nothing.
+        postponed = overdue && (!postponed || hasBusyScript.getAsBoolean());
         if (calm && commands == commandsBefore) {
+            postponed = false;
             giveBackHeap();
-        } else if (old != null && isOverdue(old, calm)) {
+        } else if (old != null && overdue && !postponed) {
             System.gc();
             idleLiveBytes = calm ? old.getUsage().getUsed() : idleLiveBytes;
         }

@@ -22,6 +22,11 @@ public interface Server {
         return 0;
     }
 
+    /** Whether a script has run for longer than {@code busy-reply-threshold}. */
+    default boolean hasBusyScript() {
+        return false;
+    }
+
     /** Prepares the shutdown and saves the data if that is wanted. Returns false if the server has to stay up. */
     boolean conclude(Shutdown.Wish wish);
 

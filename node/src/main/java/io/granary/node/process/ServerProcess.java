@@ -148,7 +148,7 @@ public final class ServerProcess {
 
     /** Waits until the server is ready to exit. Returns false after a fault. */
     private boolean awaitEnd(Server server, NodeLog log) {
-        IdleMemory memory = new IdleMemory(idleLookMs, server::applicationCommands);
+        IdleMemory memory = new IdleMemory(idleLookMs, server::applicationCommands, server::hasBusyScript);
         for (Shutdown.Wish wish = awaitWish(memory); wish != null; wish = awaitWish(memory)) {
             log.notice("User requested shutdown...");
             if (server.conclude(wish)) {

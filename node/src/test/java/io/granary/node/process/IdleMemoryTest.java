@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,7 +94,8 @@ class IdleMemoryTest {
 
         public static void main(String[] arguments) {
             AtomicLong commands = new AtomicLong();
-            IdleMemory memory = new IdleMemory(TimeUnit.HOURS.toMillis(1), commands::get);
+            AtomicBoolean busyScript = new AtomicBoolean();
+            IdleMemory memory = new IdleMemory(TimeUnit.HOURS.toMillis(1), commands::get, busyScript::get);
             memory.look();
             Main.fill(arguments[0]);
             long before = fullCollections();
@@ -105,8 +107,12 @@ class IdleMemoryTest {
             // less than a busy node tolerates, but more than half of this heap
             Arrays.fill(new byte[120 * MB], (byte) 1);
             before = fullCollections();
-            commands.incrementAndGet();
-            memory.look();
+            for (boolean busy : List.of(false, true, true, false)) {
+                assertThat(fullCollections()).as("while a script may hold the bytes").isEqualTo(before);
+                busyScript.set(busy);
+                commands.incrementAndGet();
+                memory.look();
+            }
             assertThat(fullCollections()).as("before a request finds the heap full").isEqualTo(before + 1);
         }
 
