@@ -5,6 +5,8 @@ import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import io.granary.resp.RequestLimits;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ public final class ClientRegistry {
     private final LongAdder replicaErrors = new LongAdder();
     private final ClientLimits limits;
     private final Users users;
+    private final HeapShare awaitedNames = new HeapShare(HeapLimit.AWAITED_NAMES);
     private final Monitors monitors = new Monitors();
     private final FastThreadLocal<ClientSession> running = new FastThreadLocal<>();
     private final Keyspace keyspace;
@@ -148,6 +151,11 @@ public final class ClientRegistry {
     /** The clock that the timeouts of clients follow. */
     Clock clock() {
         return clock;
+    }
+
+    /** The limit for the keys of blocked clients and the prefixes of tracking. */
+    public HeapShare awaitedNames() {
+        return awaitedNames;
     }
 
     public Monitors monitors() {

@@ -290,7 +290,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     /** Whether this is an ordinary client that waits for nothing. */
     public boolean isAtRest() {
-        return !suspension.suspended() && follower() == null && !ofPrimary();
+        return !suspension.suspended() && input().isEmpty() && follower() == null && !ofPrimary();
     }
 
     /** Whether the client has closed its side of the connection, or the whole connection. */

@@ -65,6 +65,7 @@ public final class EpollHandler extends ForwardingHandler {
 
         private final EpollIoHandle socket;
         private volatile IoRegistration current;
+        private boolean drained;
 
         Registration(EpollIoHandle socket) throws Exception {
             this.socket = socket;
@@ -74,10 +75,16 @@ public final class EpollHandler extends ForwardingHandler {
         @Override
         public void handle(IoRegistration registration, IoEvent event) {
             boolean postponed = ((EpollIoEvent) event).ops().contains(EpollIoOps.EPOLLRDHUP) && --hangUpsLeft < 0
-                    && socket instanceof Channel.Unsafe connection && mayCloseLater.test(connection.voidPromise().channel());
+                    && socket instanceof Channel.Unsafe connection && mayCloseLater.test(connection.voidPromise().channel()) && isDrained();
             if (!postponed) {
                 socket.handle(registration, event);
             }
+        }
+
+        /** Later requests of other clients must not overtake the last ones of this client. No bytes follow a hang-up. */
+        private boolean isDrained() {
+            drained = drained || !UnreadBytes.exist(fd().intValue());
+            return drained;
         }
 
         @Override

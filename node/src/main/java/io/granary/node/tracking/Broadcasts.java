@@ -1,6 +1,9 @@
 package io.granary.node.tracking;
 
 import io.granary.node.client.ClientSession;
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.roster.TableMemory;
 import java.lang.foreign.MemorySegment;
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class Broadcasts {
 
     private final PrefixTable prefixes;
+    private final HeapShare share;
     private final Map<Long, TrackedClient> clients = new ConcurrentHashMap<>();
     /** The prefixes with changes that were not sent yet, in the order in which Redis sends them. Guarded by itself. */
     private final SortedMap<byte[], PrefixChanges> untold = new TreeMap<>(Arrays::compareUnsigned);
@@ -35,7 +39,8 @@ final class Broadcasts {
     /** Sends the changes that no client has made. */
     private volatile @Nullable Executor loop;
 
-    Broadcasts(TableMemory memory) {
+    Broadcasts(TableMemory memory, HeapShare share) {
+        this.share = share;
         prefixes = new PrefixTable(memory);
     }
 
@@ -44,10 +49,12 @@ final class Broadcasts {
         return prefixes.size();
     }
 
-    /** Adds prefixes of a client. If there is no memory, it throws and adds none. */
+    /** Extends the prefixes of a client to these. If there is no memory, it throws and adds none. */
     synchronized void join(TrackedClient client, List<byte[]> wanted) {
         long id = client.session().id();
         List<byte[]> added = new ArrayList<>();
+        long bytes = (wanted.size() - (clients.containsKey(id) ? client.options().prefixes().size() : 0)) * HeapLimit.AWAITED_NAME_BYTES;
+        HeapRoom.take(share, bytes);
         try {
             for (byte[] prefix : wanted) {
                 if (prefixes.add(prefix, id)) {
@@ -56,6 +63,7 @@ final class Broadcasts {
             }
         } catch (MemoryExhaustedException full) {
             added.forEach(prefix -> prefixes.remove(prefix, id));
+            share.give(bytes);
             throw full;
         }
         clients.put(id, client);
@@ -71,7 +79,9 @@ final class Broadcasts {
                 }
             }
         }
-        clients.remove(id);
+        if (clients.remove(id) != null) {
+            share.give(client.options().prefixes().size() * HeapLimit.AWAITED_NAME_BYTES);
+        }
     }
 
     /**

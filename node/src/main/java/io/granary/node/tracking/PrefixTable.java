@@ -2,6 +2,7 @@ package io.granary.node.tracking;
 
 import static io.granary.slots.roster.TableMemory.NONE;
 
+import io.granary.resp.Segments;
 import io.granary.slots.roster.Name;
 import io.granary.slots.roster.Roster;
 import io.granary.slots.roster.TableMemory;
@@ -16,11 +17,17 @@ import java.util.concurrent.locks.StampedLock;
 /** The IDs of the clients that have subscribed to each prefix, stored off-heap. From any thread; it takes no lock of the node. */
 final class PrefixTable {
 
+    private static final int GROUP_BITS = 14;
+    private static final int ODD_BITS = 0x9e3779b9;
+
     private final TableMemory memory;
     private final StampedLock lock = new StampedLock();
     private final Roster roster;
-    /** The number of entries for each length of a prefix. A key is looked up once for each length. */
+    /** The number of entries for each length of a prefix. */
     private final NavigableMap<Integer, Integer> lengths = new TreeMap<>();
+    /** A counting filter: the number of entries for each group of rolling hashes. Most other keys need neither a copy nor the lock. */
+    private int[] groupSizes = {};
+    private volatile int[] sortedLengths = {};
     private volatile int size;
 
     PrefixTable(TableMemory memory) {
@@ -42,8 +49,7 @@ final class PrefixTable {
                 return false;
             }
             roster.add(name, client, Roster.FIELDS);
-            lengths.merge(prefix.length, 1, Integer::sum);
-            size = roster.size();
+            count(prefix, 1);
             return true;
         } finally {
             lock.unlockWrite(stamp);
@@ -59,8 +65,7 @@ final class PrefixTable {
             if (entry != NONE) {
                 roster.remove(entry);
                 memory.free(entry);
-                lengths.computeIfPresent(prefix.length, (_, entries) -> entries == 1 ? null : entries - 1);
-                size = roster.size();
+                count(prefix, -1);
             }
             return roster.first(name) == NONE;
         } finally {
@@ -68,22 +73,57 @@ final class PrefixTable {
         }
     }
 
+    private void count(byte[] prefix, int change) {
+        int hash = 0;
+        for (byte next : prefix) {
+            hash = roll(hash, next);
+        }
+        if (groupSizes.length == 0) {
+            groupSizes = new int[1 << GROUP_BITS];
+        }
+        groupSizes[group(hash)] += change;
+        lengths.merge(prefix.length, change, (entries, _) -> entries + change == 0 ? null : entries + change);
+        // This write also publishes the filter.
+        int[] known = sortedLengths;
+        sortedLengths = lengths.size() == known.length ? known : lengths.keySet().stream().mapToInt(Integer::intValue).toArray();
+        size = roster.size();
+    }
+
+    private static int roll(int hash, byte next) {
+        return (hash + Byte.toUnsignedInt(next) + 1) * ODD_BITS;
+    }
+
+    private static int group(int hash) {
+        return hash >>> (Integer.SIZE - GROUP_BITS);
+    }
+
     /** The prefixes with which a key begins. */
     List<byte[]> matching(MemorySegment key, long offset, int keyLength) {
         List<byte[]> matching = new ArrayList<>();
-        long stamp = lock.readLock();
-        try {
-            for (int length : lengths.headMap(keyLength, true).keySet()) {
-                byte[] prefix = new byte[length];
-                MemorySegment.copy(key, ValueLayout.JAVA_BYTE, offset, prefix, 0, length);
-                if (roster.first(memory.name(prefix)) != NONE) {
+        int[] sorted = sortedLengths;
+        int hash = 0;
+        int length = 0;
+        for (int i = 0; i < sorted.length && sorted[i] <= keyLength; i++) {
+            for (; length < sorted[i]; length++) {
+                hash = roll(hash, Segments.getByte(key, offset + length));
+            }
+            if (groupSizes[group(hash)] > 0) {
+                byte[] prefix = key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE);
+                if (holds(memory.name(prefix))) {
                     matching.add(prefix);
                 }
             }
+        }
+        return matching;
+    }
+
+    private boolean holds(Name prefix) {
+        long stamp = lock.readLock();
+        try {
+            return roster.first(prefix) != NONE;
         } finally {
             lock.unlockRead(stamp);
         }
-        return matching;
     }
 
     /** The clients of a prefix, in the order in which they have subscribed. */

@@ -45,7 +45,7 @@ public final class Tracking implements KeyEventListener {
         this.keysMax = keysMax;
         pendingBytesMax = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
         table = new TrackingTable(keyspace);
-        broadcasts = new Broadcasts(keyspace.clientTables());
+        broadcasts = new Broadcasts(keyspace.clientTables(), registry.awaitedNames());
         keyspace.onFlush(database -> {
             int server = keyspace.numbers().standaloneServer(database);
             if (server >= 0) {

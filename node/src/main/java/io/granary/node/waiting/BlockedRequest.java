@@ -17,11 +17,13 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyWait;
 import io.granary.slots.keyspace.ClientsOfKeys;
 import io.granary.slots.keyspace.Demand;
+import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.KeyWaiter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
@@ -41,8 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
-    /** What the wait for a key takes beside the name, about, in bytes. Most of it is off-heap. */
-    private static final long KEY_BYTES = 192;
+    /** So many keys do not count towards the limit. An ordinary worker can always wait, and {@code maxclients} bounds them. */
     private static final int FEW_KEYS = 16;
 
     private final BlockedRequests all;
@@ -55,6 +56,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     private final Demand demand;
     private final int database;
     private final int slot;
+    private final long countedBytes;
     /** The term of the lease in which the client has found no data; {@link Suspension#NO_WRITE} at a replica. */
     private final int begunTerm;
     private final BlockedClient client;
@@ -84,16 +86,14 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         this.statistics = statistics;
         this.reader = call.reader(command);
         int count = wait.behindKeys() - wait.firstKey();
-        if (count > FEW_KEYS) {
-            HeapRoom.require(count * KEY_BYTES + request.extent());
-        }
+        countedBytes = count > FEW_KEYS ? count * HeapLimit.AWAITED_NAME_BYTES : 0;
         keys = HeapRoom.pack(request, count, i -> wait.firstKey() + i);
         demand = new Demand(wait.type(), wait.endsWithoutValue(), wait.terms(), keys);
         copy.add(command, request, slot, session.channel().alloc(), Long.MAX_VALUE);
         try {
             // before the client is blocked, because it may still get an error
-            services.keyspace().store(database, slot).clients().await(this, services.keyspace().clientTables());
-        } catch (MemoryExhaustedException full) {
+            joinLine();
+        } catch (MemoryExhaustedException | CommandException full) {
             copy.clear();
             throw full;
         }
@@ -141,6 +141,18 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         }
     }
 
+    private void joinLine() {
+        if (countedBytes > 0) {
+            HeapRoom.take(session.registry().awaitedNames(), countedBytes);
+        }
+        try {
+            ofKeys().await(this, services.keyspace().clientTables());
+        } catch (MemoryExhaustedException full) {
+            session.registry().awaitedNames().give(countedBytes);
+            throw full;
+        }
+    }
+
     private void enter() {
         all.add(this);
         inLine = true;
@@ -154,6 +166,9 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     /** Gives up the client's place at its keys. The lock of the keys is held. */
     void leaveLine() {
         ofKeys().stopAwaiting(this);
+        if (inLine && countedBytes > 0) {
+            session.registry().awaitedNames().give(countedBytes);
+        }
         inLine = false;
         lineIsDueAt(againAtMs);
         dueAt(0);

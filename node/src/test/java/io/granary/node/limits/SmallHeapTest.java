@@ -43,7 +43,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SmallHeapTest {
 
     private static final String REPLY_OF_NODE = "per-shard search reply";
-    private static final String EVERYTHING = "everything together, also the keys of blocked clients and the prefixes of tracking";
+    private static final String AWAITED = "keys of blocked clients and tracking prefixes";
+    private static final String EVERYTHING = "everything together";
 
     private SmallHeapNode node;
     private SmallHeapNode cluster;
@@ -112,6 +113,7 @@ final class SmallHeapTest {
     private static long slack(Row row) {
         return switch (row.limit()) {
             case "watched keys" -> 1;
+            case AWAITED -> 128;
             case REPLY_OF_NODE -> 4 * KB;
             case "rows and groups of running searches" -> 10 * MB;
             case "Lua memory of running scripts and functions", EVERYTHING -> 35 * MB;
@@ -139,6 +141,7 @@ final class SmallHeapTest {
                     error(client, "JSON.SET", "json", "$", each(size - 1, _ -> "true").collect(joining(",", "[", "]")))
                             + error(client, "JSON.GET", "json", "$[*]");
             case "arguments per request" -> announceKeys(client, size);
+            case AWAITED -> error(client, words("BLPOP", Stream.concat(each(Math.ceilDiv(size, 128), i -> "k" + i), Stream.of("0.001"))));
             case EVERYTHING -> error(client, words("BLPOP", Stream.concat(names(size, 0), Stream.of("0.001"))));
             default -> throw new AssertionError("no test tries the limit of " + limit);
         };

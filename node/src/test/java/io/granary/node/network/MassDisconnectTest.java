@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -44,13 +45,23 @@ class MassDisconnectTest {
         assertThat(other.cli("LLEN", "jobs")).isEqualTo("(integer) 1");
     }
 
+    @Test
+    void theRequestDoesNotOvertakeTheLastRequestsOfTheCrowd() {
+        crowd.forEach(client -> client.cli("PING"));
+        assertThat(afterHangUps(client -> client.request("INCR", "left"), "GET", "left")).isEqualTo(Integer.toString(CROWD));
+    }
+
     private String afterHangUps(String... request) {
+        return afterHangUps(_ -> { }, request);
+    }
+
+    private String afterHangUps(Consumer<Connection> lastStep, String... request) {
         // Epoll keeps the socket of the latest request at the front of its queue until the next turn.
         try (Connection latest = node.connect()) {
             latest.cli("PING");
             latest.cli("PING");
             node.whileOccupied(() -> {
-                crowd.forEach(Connection::close);
+                crowd.forEach(lastStep.andThen(Connection::close));
                 other.request(request);
             });
         }

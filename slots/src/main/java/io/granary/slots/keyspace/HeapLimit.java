@@ -5,12 +5,16 @@ public enum HeapLimit {
 
     SUBSCRIPTIONS("subscriptions", 4),
     WATCHED_KEYS("watched keys", 8),
+    AWAITED_NAMES("awaited keys and tracking prefixes", 4),
     FIELD_SETS("prepared fields", 16),
     SEARCHES("searches", 4),
     SCRIPT_TEXT("the text of a script", 128),
     SCRIPT_CALL("the arguments of redis.call", 2),
     LIBRARY("the code of a library", 128),
     LIBRARIES("the code of all libraries", 8);
+
+    /** What an awaited key or a tracking prefix counts. Its name is also on the heap, which limits the names. */
+    public static final long AWAITED_NAME_BYTES = 128;
 
     private final String subject;
     private final int partsOfHeap;
@@ -26,9 +30,9 @@ public enum HeapLimit {
         return bytes;
     }
 
-    /** Subscriptions and watched keys are off-heap. Only their limits derive from the heap. */
+    /** The names that clients register are off-heap. Only their limits derive from the heap. */
     boolean isOnHeap() {
-        return this != SUBSCRIPTIONS && this != WATCHED_KEYS;
+        return this != SUBSCRIPTIONS && this != WATCHED_KEYS && this != AWAITED_NAMES;
     }
 
     /** The error for a client that needs more. */
