@@ -2,10 +2,9 @@ package io.granary.node.process;
 
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /** The garbage collectors of this JVM. The class is initialized at its first use, after the node has started. */
 final class GarbageCollectors {
@@ -17,9 +16,6 @@ final class GarbageCollectors {
     /** ZGC and Shenandoah also report their concurrent cycles, which are no pauses. */
     private static final List<GarbageCollectorMXBean> PAUSING =
             ManagementFactory.getGarbageCollectorMXBeans().stream().filter(bean -> !bean.getName().endsWith("Cycles")).toList();
-
-    /** Keeps the JIT compiler from removing an allocation. */
-    private static final AtomicReference<byte @Nullable []> FILLER = new AtomicReference<>();
 
     private GarbageCollectors() {}
 
@@ -37,14 +33,14 @@ final class GarbageCollectors {
     }
 
     /** The JVM has no call for a young collection, so this fills the young generation. Only the serial collector needs it. */
+    @SuppressWarnings("ReachabilityFenceUsage") // the fence only keeps the JIT compiler from removing the allocation
     static void collectYoung() {
         for (GarbageCollectorMXBean collector : PAUSING) {
             if (collector.getName().equals("Copy")) {
                 long count = collector.getCollectionCount();
                 for (int bytes = 0; bytes < YOUNG_BYTES_MAX && collector.getCollectionCount() == count; bytes += FILLER_BYTES) {
-                    FILLER.set(new byte[FILLER_BYTES]);
+                    Reference.reachabilityFence(new byte[FILLER_BYTES]);
                 }
-                FILLER.set(null);
             }
         }
     }
