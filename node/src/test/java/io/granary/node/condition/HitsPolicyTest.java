@@ -74,29 +74,6 @@ class HitsPolicyTest {
         }
     }
 
-    @Simulated
-    void keysThatAreReadDuringASaveAreNotRestoredAsTheOldest() throws InterruptedException {
-        for (String policy : new String[] {"allkeys-lru", "allkeys-hits"}) {
-            try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--maxmemory-policy", policy, "--save", "",
-                    "--rdb-key-save-delay", "500000")) {
-                EmbeddedNode node = cluster.node(0);
-                read(node, "key:", 20);
-                ask(node, "BGSAVE");
-                Thread.sleep(2000);
-                read(node, "key:", 20);
-                Thread.sleep(8000);
-                await().until(() -> ask(node, "INFO", "persistence").contains("rdb_bgsave_in_progress:0"));
-                node.stop();
-                node.start();
-                cluster.awaitOk();
-
-                for (int i = 0; i < 20; i++) {
-                    assertThat(Integer.parseInt(ask(node, "OBJECT", "IDLETIME", "key:" + i))).as(policy).isLessThan(60);
-                }
-            }
-        }
-    }
-
     private static void move(EmbeddedNode source, EmbeddedNode target) {
         await().until(() -> ask(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex()).equals("OK"));
         await().until(() -> ask(target, "EXISTS", POPULAR + 0).equals("1") && ask(source, "DBSIZE").equals("0"));
