@@ -39,6 +39,16 @@ final class LiveHeapTest {
         node = new SmallHeapNode(folder);
         node.awaitStart();
         operator = node.connect();
+        causeASocketError();
+    }
+
+    /** Netty creates 2,048 error texts when a system call fails for the first time, if only with EAGAIN. */
+    private void causeASocketError() {
+        try (Connection client = node.connect()) {
+            reply(client, "PING");
+            client.reset();
+        }
+        await().until(() -> reply(operator, "INFO", "clients").text().contains("connected_clients:1\r"));
     }
 
     @AfterAll
@@ -90,8 +100,7 @@ final class LiveHeapTest {
         assertThat(growth).containsKey(String.class.getName());
         before.forEach((type, objects) -> growth.merge(type, -objects, Long::sum));
         growth.values().removeIf(objects -> objects == 0);
-        // Less than one object per name. A class that the node loads in between has been seen to add 4,100 objects, once.
-        assertThat(growth.values().stream().mapToLong(Long::longValue).sum()).as("new objects: %s", growth).isLessThan(NAMES / 2);
+        assertThat(growth.values().stream().mapToLong(Long::longValue).sum()).as("new objects: %s", growth).isLessThan(NAMES / 5);
     }
 
     @ParameterizedTest
