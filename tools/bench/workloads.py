@@ -250,7 +250,7 @@ TABLES = {
         common("metrics, scraped in each turn", scraped=True),
         common("Granary: standalone port", standalone=True),
         common("Granary: a memory group", of_granary={"memory-group": "cache pattern app:key:* limit 500mb policy allkeys-lru"}),
-        common("Granary: the promise", of_granary=PROMISE, warms_alone=True),
-        common("Granary: the promise; Valkey: WAIT", of_granary=PROMISE, waits=True),
+        common("Granary: strong consistency", of_granary=PROMISE, warms_alone=True),
+        common("Granary: strong consistency; Valkey: WAIT", of_granary=PROMISE, waits=True),
     ],
 }

@@ -117,7 +117,7 @@ public final class FailoverBench implements Callable<Integer> {
                 MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
             }
         }
-        System.out.println("| primary | " + other.name() + " | Granary | Granary with the promise |\n|---|---:|---:|---:|");
+        System.out.println("| primary | " + other.name() + " | Granary | Granary with strong consistency |\n|---|---:|---:|---:|");
         for (Row row : columns.getFirst().figures().keySet()) {
             List<String> cells = columns.stream().map(column -> column.cell(row)).toList();
             System.out.println("| " + row.title + " | " + String.join(" | ", cells) + " |");
