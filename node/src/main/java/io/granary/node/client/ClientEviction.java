@@ -102,13 +102,13 @@ final class ClientEviction {
         return true;
     }
 
-    /** As {@link #evicts}, for replies. Their client also has to go if the process has no memory for them. */
-    boolean evictsForReplies(ClientSession session, long bytes, NodeLog log) {
+    /** As {@link #evicts}, for replies. Their client also has to go if the process has no memory for them, and cannot refuse them. */
+    boolean evictsForReplies(ClientSession session, long bytes, boolean refusable, NodeLog log) {
         if (bytes == 0 || stays(session)) {
             return false;
         }
         long inMemory = bytes - session.profile().spilledBytes();
-        if (inMemory > MemoryBudget.SMALL_BYTES && mustGiveWay(inMemory)) {
+        if (!refusable && inMemory > MemoryBudget.SMALL_BYTES && mustGiveWay(inMemory)) {
             tellOfProcess(session, inMemory, log);
             return true;
         }

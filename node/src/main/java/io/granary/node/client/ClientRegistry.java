@@ -340,8 +340,8 @@ public final class ClientRegistry {
     }
 
     /** Whether the client must be closed because it exceeds {@code client-output-buffer-limit} with so many waiting bytes. */
-    boolean outputTooMuch(ClientSession session, long waiting) {
-        if (limits.eviction().evictsForReplies(session, waiting, log)) {
+    boolean outputTooMuch(ClientSession session, long waiting, boolean refusable) {
+        if (limits.eviction().evictsForReplies(session, waiting, refusable, log)) {
             return true;
         }
         boolean tooMuch = session.output().exceeds(limits.output(session), waiting, clock.nanos());

@@ -387,15 +387,19 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     /** Closes the connection if the waiting output and {@code added} more bytes exceed the output buffer limit. */
     void closeIfSlow(long added) {
-        if (!closing && follower() == null && registry().outputTooMuch(this, outputBytes() + added)) {
+        endsIfSlow(added, false);
+    }
+
+    /**
+     * As {@link #closeIfSlow(long)}, for a reply that is being written. Returns whether the client gets no reply any more.
+     *
+     * @param refusable whether the reply ends with an error when the process has no memory for it, so that the client can stay
+     */
+    public boolean endsIfSlow(long added, boolean refusable) {
+        if (!closing && follower() == null && registry().outputTooMuch(this, outputBytes() + added, refusable)) {
             closeAfterReply = false;
             close();
         }
-    }
-
-    /** As {@link #closeIfSlow(long)}, for a reply that is being written. Returns whether the client gets no reply any more. */
-    public boolean endsIfSlow(long added) {
-        closeIfSlow(added);
         return closing;
     }
 

@@ -377,6 +377,10 @@ public final class UnitMemory extends AllocationGate {
     void replyGrew(ReplyBuffer replies) {
         long bytes = replies.size();
         boolean isLong = bytes > Math.clamp(budget.limit().keptBytes(), REPLY_STEP_BYTES, MACHINE_STEP_BYTES);
+        if (isLong && budget.knownRoomBytes() < bytes) {
+            // no counter sees this reply, so the latest measurement may be wrong by more than the free memory
+            budget.ledger().invalidate();
+        }
         boolean spilled = isLong && depth > 0 && (!interruptible || (changedData && ofScript == null)) && spill(replies);
         if (!interruptible) {
             return;
@@ -391,7 +395,7 @@ public final class UnitMemory extends AllocationGate {
             throw new ReplyTooLongException(NO_REPLY);
         }
         // the client does not get the replies that its script reads
-        if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes)) {
+        if (ofScript == null && call.caller() instanceof ClientSession client && client.endsIfSlow(bytes, !spilled)) {
             if (!changedData) {
                 noteRefusal();
             }

@@ -94,7 +94,7 @@ public final class MemoryLedger {
     }
 
     /** Lets the next read measure the process. */
-    void invalidate() {
+    public void invalidate() {
         if (uncounted != null) {
             uncounted.forget();
         }
