@@ -107,7 +107,7 @@ public final class NativeBytes implements AutoCloseable {
             long keptBytes = isMapped(segment.byteSize()) ? length : 0;
             AllocationGate.require(AllocationGate.Use.BUFFER, isMapped(capacity) ? newLength - keptBytes : capacity);
             move(capacity);
-        } else if (newLength / MappedMemory.STEP_BYTES > length / MappedMemory.STEP_BYTES && isMapped(segment.byteSize())) {
+        } else if (newLength / MappedMemory.STEP_BYTES > length / MappedMemory.STEP_BYTES && isLazy(segment.byteSize())) {
             AllocationGate.require(AllocationGate.Use.BUFFER, newLength - length + MappedMemory.STEP_BYTES);
         }
         length = newLength;
@@ -151,6 +151,11 @@ public final class NativeBytes implements AutoCloseable {
         return bytes >= MAPPED_BYTES_MIN && kind != Kind.COLLECTED;
     }
 
+    /** Whether an allocation takes its pages only when they are written, by which time others may have used the free memory. */
+    private boolean isLazy(long bytes) {
+        return bytes >= (kind == Kind.COLLECTED ? MappedMemory.STEP_BYTES : MAPPED_BYTES_MIN);
+    }
+
     /** A channel that appends to this string. */
     public WritableByteChannel asChannel() {
         return new WritableByteChannel() {
@@ -176,10 +181,10 @@ public final class NativeBytes implements AutoCloseable {
 
     private void move(long bytes) {
         Arena larger = newArena();
-        boolean lasts = kind == Kind.COLLECTED && bytes >= MappedMemory.STEP_BYTES;
+        boolean lasts = kind == Kind.COLLECTED && isLazy(bytes);
         MemorySegment spilled = lasts ? null : SpilledBuffers.allocate(bytes, larger);
         MemorySegment moved = spilled != null ? spilled
-                : isMapped(bytes) || lasts ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
+                : isLazy(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
         if (lasts) {
             uncollected = Stream.concat(uncollected.stream(), Stream.of(moved)).toList();
         }
