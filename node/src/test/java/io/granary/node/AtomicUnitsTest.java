@@ -312,6 +312,18 @@ class AtomicUnitsTest {
         });
     }
 
+    @Simulated
+    void aCommandMayUseWhatItsTransactionHasReserved(@TempDir Path directory) {
+        onNode(directory, client -> {
+            client.ask("XADD", "jobs", "1-1", "job", JOB.repeat(JOBS));
+            ask(client, "XGROUP CREATE jobs workers 0");
+            ask(client, "XREADGROUP GROUP workers first STREAMS jobs >");
+            await().until(() -> info(client, "mem_budget_log") + info(client, "mem_budget_clients") < 3 * MB);
+            leaveFree(client, 12);
+            assertThat(exec(client, "INCR runs; XAUTOCLAIM jobs workers second 0 -").items()).hasSize(2).noneMatch(Frame::isError);
+        });
+    }
+
     /** JSON.MGET replies nil for each key that causes an error. */
     @Simulated
     void aRefusedReplyEndsACommandThatIgnoresErrors(@TempDir Path directory) {

@@ -104,7 +104,7 @@ final class DryRun extends AllocationGate {
     @Override
     public boolean refuses(Use use, long bytes) {
         bufferBytes = Math.max(bufferBytes, bytes);
-        tooLarge |= budget.refuses(bytes);
+        tooLarge |= !outer.memory().fits(bytes);
         return tooLarge && (!searches || use == Use.JAVA_HEAP);
     }
 }

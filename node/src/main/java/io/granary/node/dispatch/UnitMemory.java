@@ -418,9 +418,14 @@ public final class UnitMemory extends AllocationGate {
         return LARGE_BYTES + budget.limit().keptBytes();
     }
 
-    private boolean lacks(long bytes) {
+    /** Whether the unit may take so many further bytes. It may use what it has reserved. */
+    boolean fits(long bytes) {
         long all = bytes + unseenBytes();
-        boolean lacks = wrote ? outgrowsReserve(all) : budget.refuses(all - reservedBytes);
+        return !(wrote ? outgrowsReserve(all) : budget.refuses(all - reservedBytes));
+    }
+
+    private boolean lacks(long bytes) {
+        boolean lacks = !fits(bytes);
         if (lacks) {
             noteRefusal();
         }
