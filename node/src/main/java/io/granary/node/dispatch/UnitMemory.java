@@ -343,8 +343,14 @@ public final class UnitMemory extends AllocationGate {
             // the room for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> lacks(bytes);
+            case JAVA_HEAP -> !fits(bytes) && lacksWithoutGarbage(bytes);
         };
+    }
+
+    /** A script can promote garbage faster than housekeeping collects it. */
+    private boolean lacksWithoutGarbage(long bytes) {
+        budget.ledger().releaseNow();
+        return lacks(bytes);
     }
 
     private long usableReserveBytes() {

@@ -112,6 +112,14 @@ public final class MemoryLedger {
         return uncounted != null && uncounted.trim(urgent);
     }
 
+    /** As {@link #release}, however recent the last one was. It causes a GC pause if the Java heap has grown. */
+    public void releaseNow() {
+        if (meter != null) {
+            meter.release(limit.keptBytes());
+            invalidate();
+        }
+    }
+
     /** See {@link UncountedMemory#release}. */
     boolean release() {
         return uncounted != null && uncounted.release(countedBytes(), limit.bytesOrMax(), limit.keptBytes());

@@ -8,10 +8,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A script moves three times as much data as its primary and its replica have free. Each of them is a {@link LimitedNode}. */
+/** Scripts that handle several times as much data as a {@link LimitedNode} has free. */
 class HugeScriptTest {
 
     private static final long FREE_BYTES = 40L << 20;
+
+    @Test
+    @Tag("system")
+    void garbageDoesNotEndAScriptThatKeepsLittle(@TempDir Path directory) throws IOException {
+        try (LimitedNode node = new LimitedNode(directory)) {
+            node.start(false);
+            node.takeAllSlots();
+            for (int i = 0; i < 4; i++) {
+                node.leaveFree(32L << 20);
+                assertThat(node.client().cli("EVAL", "for i = 1, 60 do local t = {} for j = 1, 40000 do t[j] = {j} end end", "0"))
+                        .isEqualTo("(nil)");
+            }
+        }
+    }
 
     @Test
     @Tag("system")
