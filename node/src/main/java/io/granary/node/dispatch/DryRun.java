@@ -85,7 +85,8 @@ final class DryRun extends AllocationGate {
         AllocationGate previous = install(this);
         try {
             read.run(call);
-            return tooLarge ? budget.limit().bytes() : replies.size() + bufferBytes;
+            // the rows of a search may hold another copy of its largest buffer
+            return tooLarge ? budget.limit().bytes() : replies.size() + (searches ? 2 : 1) * bufferBytes;
         } catch (RuntimeException _) {
             // the real command meets any other error again, and answers it
             return tooLarge ? budget.limit().bytes() : 0;

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The oracle of the memory limit for commands. Each command of the table that uses data runs on a {@link LargeValue} that exceeds the free
  * memory of a {@link LimitedNode}: alone, in a transaction, and in a script. The resident size that Linux reports stays within the limit,
- * and a refused request changes nothing. A refused command then gets more and more memory, and must also stay within the first limit that
- * admits it. At the end, the process is killed, and must load the same data within the same limit.
+ * and a refused request changes nothing. A refused command or transaction then gets more memory, until a limit admits it, and must stay
+ * within each. At the end, the process is killed, and must load the same data within the same limit.
  *
  * <p>Only the soak test runs the JIT warm-up. {@code -Dgranary.values=LIST,SET} chooses the values.
  */
@@ -163,8 +163,8 @@ class FullNodeCommandsTest {
                     // of each command, one accepted and one refused request run in all forms
                     boolean invalid = reply.isError() && !isRefusal(reply);
                     boolean chosen = form == Form.ALONE && !invalid && outcomes.add(isRefusal(reply));
-                    if (chosen && isRefusal(reply) && command.name().matches(raised)) {
-                        raiseUntilAccepted(value, request);
+                    if ((chosen || form == Form.TRANSACTION) && isRefusal(reply) && command.name().matches(raised)) {
+                        raiseUntilAccepted(value, form, request);
                     } else if (chosen && value.isRecord()) {
                         checkOnCopies(value, command, request);
                     }
@@ -186,14 +186,14 @@ class FullNodeCommandsTest {
     }
 
     /** Some requests, such as SRANDMEMBER with repetitions, fit in none of these limits. */
-    private void raiseUntilAccepted(LargeValue value, String request) throws IOException {
+    private void raiseUntilAccepted(LargeValue value, Form form, String request) throws IOException {
         long freeBytes = FREE_BYTES;
         Frame reply;
         do {
             freeBytes += RAISE_BYTES;
-            reply = check(value, Form.ALONE, request, freeBytes);
+            reply = check(value, form, request, freeBytes);
         } while (isRefusal(reply) && freeBytes < RAISED_BYTES_MAX);
-        if (request.startsWith("MIGRATE") && !other.ask("INFO", "keyspace").text().contains("keys=1")) {
+        if (form == Form.ALONE && request.startsWith("MIGRATE") && !other.ask("INFO", "keyspace").text().contains("keys=1")) {
             violated(value + ": MIGRATE has not moved the key: " + reply.text());
         }
     }
