@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TestNode;
+import io.granary.node.kit.Writer;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -171,32 +171,18 @@ class AppendOnlyFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"always", "everysec", "no"})
-    void whatWasAcknowledgedIsThereAfterAStopInTheMiddle(String sync) throws InterruptedException {
+    void whatWasAcknowledgedIsThereAfterAStopInTheMiddle(String sync) {
         for (int round = 0; round < 3; round++) {
-            List<Long> acknowledged = new ArrayList<>(List.of(0L, 0L, 0L));
-            LiveServer server = start(Kind.GRANARY, "--appendfsync", sync);
-            List<Thread> writers = new ArrayList<>();
-            for (int writer = 0; writer < acknowledged.size(); writer++) {
-                int mine = writer;
-                writers.add(Thread.ofVirtual().start(() -> {
-                    try (Connection client = server.connect()) {
-                        for (long i = 1; client.ask("SET", "w" + mine, Long.toString(i)).text().equals("OK"); i++) {
-                            acknowledged.set(mine, i);
-                        }
-                    } catch (UncheckedIOException _) {
-                        // the server has stopped
-                    }
-                }));
-            }
-            await().until(() -> acknowledged.stream().allMatch(count -> count > 100));
-            server.close();
-            for (Thread writer : writers) {
-                writer.join();
+            List<Writer> writers = Stream.of("a", "b", "c").map(key -> new Writer(0, number -> List.of("SET", key, number))).toList();
+            try (LiveServer server = start(Kind.GRANARY, "--appendfsync", sync)) {
+                writers.forEach(writer -> writer.start(ClusterConnection.to(server.port())));
+                await().until(() -> writers.stream().allMatch(writer -> writer.count() > 100));
+            } finally {
+                writers.forEach(Writer::stop);
             }
             try (LiveServer again = start(Kind.GRANARY); Connection client = again.connect()) {
-                for (int writer = 0; writer < acknowledged.size(); writer++) {
-                    assertThat(Long.parseLong(client.ask("GET", "w" + writer).text()))
-                            .isBetween(acknowledged.get(writer), acknowledged.get(writer) + 1);
+                for (Writer writer : writers) {
+                    assertThat(writer.history().checkRegister(Integer.valueOf(client.ask("GET", writer.key(0)).text()))).isEmpty();
                 }
             }
         }

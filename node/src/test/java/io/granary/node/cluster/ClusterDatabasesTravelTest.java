@@ -9,6 +9,8 @@ import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.Writer;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -16,8 +18,8 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,47 +170,30 @@ class ClusterDatabasesTravelTest {
     }
 
     @Simulated
-    void theyMoveWithTheirSlotWhileAClientWrites() throws InterruptedException {
+    void theyMoveWithTheirSlotWhileAClientWrites() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1, FOUR)) {
             EmbeddedNode source = cluster.node(0);
             EmbeddedNode target = cluster.node(1);
             fill(source.port());
-            AtomicBoolean writing = new AtomicBoolean(true);
-            AtomicInteger written = new AtomicInteger();
-            Thread writer = Thread.ofVirtual().start(() -> write(source.port(), target.port(), writing, written));
-            try (Connection operator = Connection.raw(source.port())) {
-                await().atMost(TIMEOUT).until(() -> written.get() > 100);
+            Writer writer = new Writer(0, number -> List.of("RPUSH", "{06S}written", number))
+                    .start(ClusterConnection.to(List.of(source.port()), Connection::raw, "SELECT", "2"));
+            try (writer; Connection operator = Connection.raw(source.port())) {
+                await().atMost(TIMEOUT).until(writer.advancesBy(100));
                 assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
                 await().atMost(TIMEOUT).until(() -> source.view().owner(0).id().equals(target.id()));
-                int before = written.get();
-                await().atMost(TIMEOUT).until(() -> written.get() > before + 100);
-                writing.set(false);
-                writer.join();
+                await().atMost(TIMEOUT).until(writer.advancesBy(100));
+                writer.stop();
+                assertThat(writer.errors()).allMatch(error -> error.startsWith("MOVED"));
                 await().atMost(TIMEOUT).until(() -> !operator.cli("INFO", "keyspace").contains("db"));
             }
             try (Connection client = Connection.raw(target.port())) {
                 client.cli("SELECT", "2");
-                assertThat(client.cli("LLEN", "{06S}written")).isEqualTo("(integer) " + written.get());
+                assertThat(writer.history().checkList(Writer.numbers(client.ask("LRANGE", "{06S}written", "0", "-1")))).isEmpty();
+                assertThat(writer.history().acks()).map(ack -> Integer.valueOf(ack.reply()))
+                        .isEqualTo(IntStream.rangeClosed(1, writer.count()).boxed().toList());
                 client.cli("DEL", "{06S}written");
             }
             requireAll(target.port());
-        }
-    }
-
-    /** Appends to a list in database 2, and goes to the other node when it is told so. */
-    private static void write(int port, int next, AtomicBoolean writing, AtomicInteger written) {
-        try (Connection first = Connection.raw(port); Connection second = Connection.raw(next)) {
-            first.cli("SELECT", "2");
-            second.cli("SELECT", "2");
-            Connection client = first;
-            while (writing.get()) {
-                String reply = client.cli("RPUSH", "{06S}written", "x");
-                if (reply.startsWith("(error) MOVED")) {
-                    client = second;
-                } else {
-                    assertThat(reply).isEqualTo("(integer) " + written.incrementAndGet());
-                }
-            }
         }
     }
 

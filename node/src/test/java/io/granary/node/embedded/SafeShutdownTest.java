@@ -3,6 +3,8 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
@@ -10,11 +12,8 @@ import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 
 /** SHUTDOWN SAFE keeps a primary with slots up, and SHUTDOWN FAILOVER lets a replica take over under a writing client. */
@@ -22,8 +21,6 @@ final class SafeShutdownTest {
 
     /** Slot 0. */
     private static final String TAG = "{06S}";
-
-    private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 
     @Simulated
     @Tag("system")
@@ -33,17 +30,15 @@ final class SafeShutdownTest {
             EmbeddedNode replica = cluster.node(3);
             assertThat(primary.concludes("safe nosave")).isFalse();
 
-            AtomicBoolean over = new AtomicBoolean();
-            CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(primary, over));
-            await().until(() -> acknowledged.size() > 100);
-            assertThat(primary.concludes("safe failover nosave")).isTrue();
-            over.set(true);
-            writer.join();
+            Writer writer = new Writer(0, number -> List.of("SET", TAG + number, number));
+            try (Writer _ = writer.start(ClusterConnection.to(primary.port()))) {
+                await().until(writer.advancesBy(100));
+                assertThat(primary.concludes("safe failover nosave")).isTrue();
+            }
+            assertThat(writer.errors()).allMatch(error -> error.startsWith("MOVED 0 "));
             primary.stop();
             try (Connection client = Connection.to(replica.port())) {
-                for (Map.Entry<String, String> entry : acknowledged.entrySet()) {
-                    assertThat(client.ask("GET", entry.getKey()).text()).isEqualTo(entry.getValue());
-                }
+                assertThat(writer.history().lost(number -> client.cli("GET", TAG + number).equals("\"" + number + "\""))).isEmpty();
             }
 
             // now it has no replica that could take over
@@ -127,23 +122,6 @@ final class SafeShutdownTest {
             await().until(() -> operator.ask("INFO", "clients").text().contains("\nblocked_clients:1"));
             assertThat(replica.ask("CLUSTER", "FAILOVER").text()).isEqualTo("OK");
             assertThat(write.orTimeout(30, TimeUnit.SECONDS).join().text()).isEqualTo("MOVED 0 127.0.0.1:" + cluster.node(3).port());
-        }
-    }
-
-    /** Writes until the primary redirects the client or the test is over. */
-    private void write(EmbeddedNode primary, AtomicBoolean over) {
-        try (Connection client = Connection.to(primary.port())) {
-            for (int i = 0; !over.get(); i++) {
-                String key = TAG + i;
-                Frame reply = client.ask("SET", key, Integer.toString(i));
-                if (reply.isError()) {
-                    assertThat(reply.text()).startsWith("MOVED 0 ");
-                    return;
-                }
-                acknowledged.put(key, Integer.toString(i));
-            }
-        } catch (IOException failure) {
-            throw new AssertionError(failure);
         }
     }
 }

@@ -15,7 +15,9 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -28,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * @param <N> the address of a node, such as its port
  */
 public final class ClusterConnection<N> implements AutoCloseable {
+
+    /** Stands in {@link #errors} for a call without a reply. */
+    public static final String NO_REPLY = "no reply";
 
     private static final Set<String> REDIRECTIONS = Set.of("MOVED", "ASK");
     private static final int REDIRECTIONS_MAX = 8;
@@ -44,7 +49,9 @@ public final class ClusterConnection<N> implements AutoCloseable {
     /** The node that has got the last call. */
     private @Nullable N last;
     private boolean mayHaveRun;
-    private int asked;
+    private final Map<String, Integer> errors = new ConcurrentHashMap<>();
+    private int route;
+    private long sentNanos;
     private volatile boolean closed;
 
     private record Place<N>(N node, int database) {}
@@ -70,8 +77,15 @@ public final class ClusterConnection<N> implements AutoCloseable {
 
     /** A client that waits for replies without a limit. */
     public static ClusterConnection<Integer> to(EmbeddedCluster cluster) {
-        List<Integer> ports = cluster.nodes().stream().map(EmbeddedNode::port).toList();
-        return new ClusterConnection<>(ports, ClusterConnection::portOf, port -> Connection.raw(port).timeoutMs(0), _ -> List.of());
+        return to(cluster.nodes().stream().map(EmbeddedNode::port).toList(), port -> Connection.raw(port).timeoutMs(0));
+    }
+
+    public static ClusterConnection<Integer> to(Integer... ports) {
+        return to(List.of(ports), Connection::raw);
+    }
+
+    public static ClusterConnection<Integer> to(List<Integer> ports, Connector<Integer> connector, String... greeting) {
+        return new ClusterConnection<>(ports, ClusterConnection::portOf, connector, _ -> List.of(greeting));
     }
 
     /** The port that a redirection names. */
@@ -92,19 +106,22 @@ public final class ClusterConnection<N> implements AutoCloseable {
      */
     public Frame call(String key, String... words) throws IOException {
         int slot = slotOf(key);
-        last = owners.containsKey(slot) ? owners.get(slot) : node(next);
+        turnTo(owners.containsKey(slot) ? owners.get(slot) : node(next));
         Frame reply = askLast(false, words);
         for (int i = 0; i < REDIRECTIONS_MAX && reply instanceof ErrorFrame error && REDIRECTIONS.contains(error.code()); i++) {
-            last = parser.apply(error.text());
+            turnTo(parser.apply(error.text()));
             boolean asking = error.code().equals("ASK");
-            if (asking) {
-                asked++;
-            } else {
+            if (!asking) {
                 owners.put(slot, last);
             }
             reply = askLast(asking, words);
         }
         return reply;
+    }
+
+    private void turnTo(N node) {
+        route += node.equals(last) ? 0 : 1;
+        last = node;
     }
 
     private Frame askLast(boolean asking, String... words) throws IOException {
@@ -115,10 +132,15 @@ public final class ClusterConnection<N> implements AutoCloseable {
                 return refusal;
             }
             mayHaveRun = true;
+            sentNanos = System.nanoTime();
             Frame reply = connection.ask(words);
             mayHaveRun = !reply.isError() || reply.text().startsWith("UNCONFIRMED");
+            if (reply.isError()) {
+                errors.merge(reply.text(), 1, Integer::sum);
+            }
             return reply;
         } catch (IOException | UncheckedIOException failure) {
+            errors.merge(NO_REPLY, 1, Integer::sum);
             leaveLast();
             throw new IOException("no reply from " + last, failure);
         }
@@ -160,13 +182,28 @@ public final class ClusterConnection<N> implements AutoCloseable {
         return mayHaveRun;
     }
 
-    /** How often the client has followed ASK. */
-    public int asked() {
-        return asked;
+    /** How often calls have met each error, redirections included. Any thread may read it. */
+    Map<String, Integer> errors() {
+        return errors;
     }
 
-    private void leaveLast() {
+    N lastNode() {
+        return Objects.requireNonNull(last);
+    }
+
+    /** When the last call was sent to {@link #lastNode}. */
+    long sentNanos() {
+        return sentNanos;
+    }
+
+    /** A number that stays the same while consecutive calls use one connection. */
+    int route() {
+        return route;
+    }
+
+    void leaveLast() {
         forget(last, 0);
+        route++;
         next++;
     }
 

@@ -15,9 +15,12 @@ class WriteHistoryTest {
     @BeforeEach
     void write() {
         history.acknowledge(1);
-        history.uncertain(2);
+        history.send(2);
+        history.send(3);
         history.acknowledge(3);
-        history.uncertain(4);
+        history.send(4);
+        history.send(5);
+        history.refuse(5);
     }
 
     @Test

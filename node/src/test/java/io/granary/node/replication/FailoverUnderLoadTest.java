@@ -3,15 +3,14 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.kit.ClientThreads;
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TcpProxy;
-import io.granary.resp.Frame;
+import io.granary.node.kit.Writer;
 import io.granary.slots.kit.Connection;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -21,54 +20,19 @@ class FailoverUnderLoadTest {
     private static final int HANDOVERS = 4;
     private static final int QUESTION_BYTES = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".length();
 
-    /** A client that increments a counter on the current primary of two servers. */
-    private static final class Counting extends ClientThreads {
-
-        private final AtomicLong acknowledged = new AtomicLong();
-
-        Counting(Peer one, Peer other) {
-            startThread("counter", () -> {
-                int port = one.port();
-                while (!isStopped()) {
-                    port = count(port) ? port : port == one.port() ? other.port() : one.port();
-                }
-            });
-        }
-
-        /** Increments the counter until the server returns an error. Then returns false. */
-        private boolean count(int port) {
-            try (Connection connection = Connection.to(port)) {
-                while (!isStopped()) {
-                    Frame reply = connection.ask("INCR", "counter");
-                    if (reply.isError()) {
-                        return false;
-                    }
-                    acknowledged.incrementAndGet();
-                }
-                return true;
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-
-        void awaitMore(long count) {
-            long wanted = acknowledged.get() + count;
-            await().until(() -> acknowledged.get() >= wanted);
-        }
-    }
-
     @ParameterizedTest
     @EitherServer
     void nothingThatWasAcknowledgedIsLost(Kind kind) {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             other.follow(one.port());
             other.awaitLink();
-            Counting counting = new Counting(one, other);
+            Writer counting = new Writer(0, _ -> List.of("INCR", "counter")).leavingNodeAfter(_ -> true)
+                    .start(ClusterConnection.to(one.port(), other.port()));
             Peer primary = one;
             Peer replica = other;
-            try {
+            try (counting) {
                 for (int i = 0; i < HANDOVERS; i++) {
-                    counting.awaitMore(200);
+                    await().until(counting.advancesBy(200));
                     Peer from = primary;
                     await().until(() -> from.info("replication").getOrDefault("slave0", "").contains("state=online"));
                     assertThat(from.ask("FAILOVER").text()).isEqualTo("OK");
@@ -77,12 +41,11 @@ class FailoverUnderLoadTest {
                     replica = from;
                     replica.awaitLink();
                 }
-                counting.awaitMore(200);
-            } finally {
-                counting.stop();
+                await().until(counting.advancesBy(200));
             }
+            assertThat(counting.errors()).doesNotContain(ClusterConnection.NO_REPLY);
             replica.awaitSame(primary);
-            assertThat(primary.text("GET", "counter")).isEqualTo(Long.toString(counting.acknowledged.get()));
+            assertThat(primary.text("GET", "counter")).isEqualTo(Long.toString(counting.count()));
             assertThat(replica.data()).isEqualTo(primary.data());
             assertThat(one.count("sync_full") + other.count("sync_full")).isEqualTo(1);
         }

@@ -6,17 +6,17 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.OneRequest;
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.Cuts;
+import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import redis.clients.jedis.Jedis;
@@ -58,43 +58,23 @@ class StandaloneCutsTest {
 
     /** The old owner still reaches its own clients. Nothing that it acknowledges may be missing at the new one. */
     @Simulated
-    void nothingIsLostWithAnOwnerThatIsCutOff() throws InterruptedException {
-        Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
-        AtomicBoolean writing = new AtomicBoolean(true);
-        List<Thread> writers = new ArrayList<>();
-        for (EmbeddedNode node : List.of(owner, otherThan(owner))) {
-            writers.add(Thread.ofVirtual().start(() -> write(node, writing, acknowledged)));
-        }
-        await().atMost(PATIENCE).until(() -> acknowledged.size() > 100);
-
-        cuts.isolate(owner);
-
-        await().atMost(PATIENCE).until(() -> cluster.node(3).view().isMine(0));
-        int before = acknowledged.size();
-        await().atMost(PATIENCE).until(() -> acknowledged.size() > before + 100);
-        writing.set(false);
-        cuts.heal();
-        for (Thread writer : writers) {
-            writer.join();
-        }
-        try (Jedis client = clientOf(otherThan(owner))) {
-            assertThat(client.lrange("written", 0, -1)).containsAll(acknowledged);
-        }
-    }
-
-    private void write(EmbeddedNode node, AtomicBoolean writing, Queue<String> acknowledged) {
-        for (int i = 0; writing.get(); i++) {
-            try (Jedis client = clientOf(node)) {
-                for (int j = 0; writing.get(); j++) {
-                    String text = node.port() + "-" + i + "-" + j;
-                    client.rpush("written", text);
-                    acknowledged.add(text);
-                    LockSupport.parkNanos(REST_NANOS);
-                }
-            } catch (JedisConnectionException _) {
-                // the owner has changed, or is not known
+    void nothingIsLostWithAnOwnerThatIsCutOff() {
+        Writer writer = new Writer(REST_NANOS, number -> List.of("RPUSH", "written", number));
+        try (writer) {
+            for (EmbeddedNode node : List.of(owner, otherThan(owner))) {
+                writer.start(ClusterConnection.to(List.of(ports.get(node)), port -> Connection.raw(port).timeoutMs(REPLY_MS_MAX)));
             }
+            await().atMost(PATIENCE).until(writer.advancesBy(100));
+
+            cuts.isolate(owner);
+
+            await().atMost(PATIENCE).until(() -> cluster.node(3).view().isMine(0));
+            await().atMost(PATIENCE).until(writer.advancesBy(100));
+            cuts.heal();
         }
+        assertThat(writer.errors()).isSubsetOf(ClusterConnection.NO_REPLY);
+        Frame written = OneRequest.reply(ports.get(otherThan(owner)), "LRANGE", "written", "0", "-1");
+        assertThat(writer.history().checkExactlyOnce(Writer.numbers(written))).isEmpty();
     }
 
     /** The first client that the old owner lets go takes the scripts with it. It has come through a node that is cut off. */

@@ -7,6 +7,8 @@ import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.WriteHistory;
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -15,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,8 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 
@@ -45,17 +48,14 @@ class GroupsThroughFailoverTest {
     private final List<ClusterConnection<Integer>> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
-    /** The entries that must be delivered, each with its stream: a replica has them, or they were added when no replica was left. */
-    private final Map<String, String> due = new ConcurrentHashMap<>();
+    private final Writer producers = new Writer(REST_NANOS, entry -> List.of("XADD", stream(entry), "*", "entry", entry))
+            .waitingForReplica(1, 200);
 
     /** The times at which each entry was acknowledged. */
-    private final Map<String, Queue<Long>> acknowledged = new ConcurrentHashMap<>();
+    private final Map<Integer, Queue<Long>> acknowledged = new ConcurrentHashMap<>();
 
     /** The entries that the failing consumer has received. */
-    private final Collection<String> lost = new ConcurrentLinkedQueue<>();
-
-    private volatile boolean producing = true;
-    private volatile boolean failedOver;
+    private final Collection<Integer> lost = new ConcurrentLinkedQueue<>();
 
     private void start(EmbeddedCluster cluster, Consumer<ClusterConnection<Integer>> work) {
         ClusterConnection<Integer> client = ClusterConnection.to(cluster);
@@ -72,19 +72,6 @@ class GroupsThroughFailoverTest {
     }
 
     // -- clients
-
-    private void produce(ClusterConnection<Integer> client, int producer) {
-        for (int i = 0; producing; i++) {
-            String stream = stream(i + producer);
-            String entry = producer + ":" + i;
-            boolean withoutReplica = failedOver;
-            if (client.callUntilServed(stream, "XADD", stream, "*", "entry", entry) != null
-                    && (client.isReplicated(200) || withoutReplica)) {
-                due.put(entry, stream);
-            }
-            LockSupport.parkNanos(REST_NANOS);
-        }
-    }
 
     private void consume(ClusterConnection<Integer> client, int consumer) {
         String stream = stream(consumer);
@@ -112,8 +99,8 @@ class GroupsThroughFailoverTest {
         }
     }
 
-    private static String value(Frame entry) {
-        return entry.items().get(1).items().get(1).text();
+    private static int value(Frame entry) {
+        return Integer.parseInt(entry.items().get(1).items().get(1).text());
     }
 
     /** Reads entries without acknowledging them, and then disconnects. */
@@ -155,15 +142,14 @@ class GroupsThroughFailoverTest {
     @Simulated
     @Tag("soak")
     void eachEntryIsAcknowledgedOnceOrDeliveredAgain() throws InterruptedException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000"); producers) {
             try (ClusterConnection<Integer> admin = ClusterConnection.to(cluster)) {
                 for (int i = 0; i < STREAMS; i++) {
                     assertThat(admin.callUntilServed(stream(i), "XGROUP", "CREATE", stream(i), "group", "0", "MKSTREAM")).isNotNull();
                 }
             }
             for (int i = 0; i < PRODUCERS; i++) {
-                int producer = i;
-                start(cluster, client -> produce(client, producer));
+                producers.start(ClusterConnection.to(cluster));
             }
             start(cluster, this::die);
             for (int i = 1; i < CONSUMERS; i++) {
@@ -176,7 +162,7 @@ class GroupsThroughFailoverTest {
 
             EmbeddedNode victim = running(cluster, cluster.node(5).view().owner(slot(stream(0))).id(), false);
             NodeId victimId = victim.id();
-            List<String> ofVictim = due.values().stream().distinct()
+            List<String> ofVictim = IntStream.range(0, STREAMS).mapToObj(GroupsThroughFailoverTest::stream)
                     .filter(stream -> victim.view().owner(slot(stream)).id().equals(victimId)).toList();
             long diedNanos = System.nanoTime();
             victim.stop();
@@ -184,14 +170,23 @@ class GroupsThroughFailoverTest {
             EmbeddedNode witness = running(cluster, null, true);
             await().atMost(PATIENCE).until(() -> witness.view().ok()
                     && ofVictim.stream().noneMatch(stream -> witness.view().owner(slot(stream)).id().equals(victimId)));
-            failedOver = true;
+            long failedOverNanos = System.nanoTime();
             moveSlot(cluster);
             awaitAcknowledged(acknowledged.size() + ENTRIES);
-            producing = false;
+            producers.stop();
 
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.keySet()).isSubsetOf(acknowledged.keySet()));
+            // an entry must be delivered if a replica has it, or if it was added when no replica was left
+            Set<Integer> replicated = Set.copyOf(producers.replicated().acknowledged());
+            WriteHistory<Integer> due = producers.history()
+                    .requiring(ack -> replicated.contains(ack.write()) || ack.sentNanos() >= failedOverNanos);
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.checkSet(acknowledged.keySet())).isEmpty());
             assertThat(lost).isNotEmpty();
-            assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).isEmpty();
+            // the first XACK may have been lost with the primary
+            assertThat(due.acknowledged()).filteredOn(entry -> acknowledged.get(entry).size() > 1).allSatisfy(entry -> {
+                assertThat(stream(entry)).isIn(ofVictim);
+                assertThat(Collections.min(acknowledged.get(entry)))
+                        .isStrictlyBetween(diedNanos - UNREPLICATED_NANOS, goneNanos + UNREPLICATED_NANOS);
+            });
             clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();
@@ -201,19 +196,5 @@ class GroupsThroughFailoverTest {
 
     private void awaitAcknowledged(int entries) {
         await().atMost(PATIENCE).until(() -> acknowledged.size() >= entries);
-    }
-
-    /** The entries that were acknowledged twice, except those whose first XACK may have been lost with the primary. */
-    private List<String> acknowledgedAgain(Set<String> ofVictim, long diedNanos, long goneNanos) {
-        List<String> again = new ArrayList<>();
-        acknowledged.forEach((entry, times) -> {
-            long first = times.stream().min(Long::compare).orElseThrow();
-            boolean mayBeLost = ofVictim.contains(due.getOrDefault(entry, "")) && first > diedNanos - UNREPLICATED_NANOS
-                    && first < goneNanos + UNREPLICATED_NANOS;
-            if (times.size() > 1 && due.containsKey(entry) && !mayBeLost) {
-                again.add(entry + " " + times.size() + " times");
-            }
-        });
-        return again;
     }
 }

@@ -7,6 +7,8 @@ import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.WriteHistory;
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -18,13 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 
@@ -42,42 +43,20 @@ class QueuesThroughFailoverTest {
 
     private final List<ClusterConnection<Integer>> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
-    /** For each element: when the producer got the acknowledgement, when the element was first delivered, and how often. */
-    private final Map<String, Long> added = new ConcurrentHashMap<>();
-    private final Map<String, Long> taken = new ConcurrentHashMap<>();
-    private final Map<String, AtomicInteger> deliveries = new ConcurrentHashMap<>();
-    private final AtomicBoolean producing = new AtomicBoolean(true);
-
-    private void start(EmbeddedCluster cluster, Consumer<ClusterConnection<Integer>> work) {
-        ClusterConnection<Integer> client = ClusterConnection.to(cluster);
-        clients.add(client);
-        threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
-    }
+    private final Writer producers = new Writer(REST_NANOS, number -> List.of("RPUSH", "queue:" + (number % QUEUES), number));
+    /** When each element was first delivered. */
+    private final Map<Integer, Long> taken = new ConcurrentHashMap<>();
+    private final Queue<Integer> deliveries = new ConcurrentLinkedQueue<>();
 
     private void consume(ClusterConnection<Integer> client, String queue) {
         while (!client.isClosed()) {
             Frame reply = client.callUntilServed(queue, "BLPOP", queue, "0");
             if (reply != null) {
-                delivered(reply.items().getLast().text());
+                int element = Integer.parseInt(reply.items().getLast().text());
+                taken.putIfAbsent(element, System.nanoTime());
+                deliveries.add(element);
             }
         }
-    }
-
-    private void produce(ClusterConnection<Integer> client, int producer) {
-        for (int i = 0; producing.get(); i++) {
-            int queue = ThreadLocalRandom.current().nextInt(QUEUES);
-            String key = "queue:" + queue;
-            String element = queue + ":" + producer + ":" + i;
-            if (client.callUntilServed(key, "RPUSH", key, element) != null) {
-                added.put(element, System.nanoTime());
-            }
-            LockSupport.parkNanos(REST_NANOS);
-        }
-    }
-
-    private void delivered(String element) {
-        taken.putIfAbsent(element, System.nanoTime());
-        deliveries.computeIfAbsent(element, _ -> new AtomicInteger()).incrementAndGet();
     }
 
     private static int slot(int queue) {
@@ -108,14 +87,15 @@ class QueuesThroughFailoverTest {
     @Tag("soak")
     void elementsAreDeliveredOnce() throws InterruptedException, IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000");
-                Closeable _ = () -> clients.forEach(ClusterConnection::close)) {
+                Closeable _ = () -> clients.forEach(ClusterConnection::close); producers) {
             for (int i = 0; i < WORKERS; i++) {
                 String queue = "queue:" + i % QUEUES;
-                start(cluster, client -> consume(client, queue));
+                ClusterConnection<Integer> client = ClusterConnection.to(cluster);
+                clients.add(client);
+                threads.add(Thread.ofVirtual().start(() -> consume(client, queue)));
             }
             for (int i = 0; i < PRODUCERS; i++) {
-                int producer = i;
-                start(cluster, client -> produce(client, producer));
+                producers.start(ClusterConnection.to(cluster));
             }
             for (int i = 0; i < 5; i++) {
                 moveSlot(cluster);
@@ -140,21 +120,13 @@ class QueuesThroughFailoverTest {
                 moveSlot(cluster);
             }
             await().atMost(PATIENCE).until(() -> taken.size() > before + 2000);
-            producing.set(false);
+            producers.stop();
 
-            List<String> wrong = new ArrayList<>();
             await().atMost(PATIENCE).untilAsserted(() -> {
-                wrong.clear();
-                added.forEach((element, nanos) -> {
-                    AtomicInteger times = deliveries.get(element);
-                    long settledNanos = Math.max(nanos, taken.getOrDefault(element, nanos));
-                    boolean excused = slotsOfVictim.contains(slot(Integer.parseInt(element.substring(0, element.indexOf(':')))))
-                            && settledNanos > diedNanos - UNREPLICATED_NANOS && nanos < goneNanos;
-                    if ((times == null || times.get() != 1) && !excused) {
-                        wrong.add(element + " delivered " + (times == null ? 0 : times.get()) + " times");
-                    }
-                });
-                assertThat(wrong).as("%d elements", added.size()).isEmpty();
+                WriteHistory<Integer> due = producers.history().requiring(ack -> ack.nanos() >= goneNanos
+                        || Math.max(ack.nanos(), taken.getOrDefault(ack.write(), ack.nanos())) <= diedNanos - UNREPLICATED_NANOS
+                        || !slotsOfVictim.contains(slot(ack.write() % QUEUES)));
+                assertThat(due.checkExactlyOnce(deliveries.stream().filter(Set.copyOf(due.acknowledged())::contains).toList())).isEmpty();
             });
             clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {

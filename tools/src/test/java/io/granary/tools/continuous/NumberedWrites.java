@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Feature;
+import io.granary.node.kit.WriteHistory;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -27,6 +28,7 @@ final class NumberedWrites implements Feature.Worker {
     /** The index is the number of the write. */
     private final List<Long> sentMs = new ArrayList<>();
     private final Map<Integer, Long> confirmedMs = new HashMap<>();
+    private final WriteHistory<Integer> history = new WriteHistory<>();
 
     /** @param clock that of the machine with the backup */
     NumberedWrites(String key, InstantSource clock) {
@@ -39,8 +41,10 @@ final class NumberedWrites implements Feature.Worker {
     public void work(ClusterClient client) throws IOException {
         int number = sentMs.size();
         sentMs.add(nowMs());
+        history.send(number);
         if (!client.askFor(key, "EVAL", SCRIPT, "2", key, copy, number + " ").isError()) {
             confirmedMs.put(number, nowMs());
+            history.acknowledge(number);
         }
     }
 
@@ -61,11 +65,8 @@ final class NumberedWrites implements Feature.Worker {
         String place = "%s at %s, %d ms late".formatted(key, Instant.ofEpochMilli(atMs), second.lateMs());
         List<Integer> found = Stream.of(data.getOrDefault(key, "").split(" ")).filter(word -> !word.isEmpty())
                 .map(Integer::valueOf).toList();
-        assertThat(confirmedMs.keySet().stream().filter(number -> confirmedMs.get(number) < atMs && !found.contains(number)))
-                .as("the confirmed writes that are not in %s", place).isEmpty();
-        assertThat(found.stream().filter(number -> sentMs.get(number) > atMs + second.lateMs()))
-                .as("the later writes in %s", place).isEmpty();
-        assertThat(found).as(place).doesNotHaveDuplicates();
+        assertThat(history.only(number -> sentMs.get(number) <= atMs + second.lateMs())
+                .requiring(ack -> confirmedMs.get(ack.write()) < atMs).checkList(found)).as(place).isEmpty();
         assertThat(data.get(copy)).as("the copy of %s", place).isEqualTo(data.get(key));
     }
 }

@@ -59,11 +59,9 @@ final class PodsUnderLoad implements AutoCloseable {
     void take(String name, Deadline.Step step) throws IOException {
         awaitMore();
         long began = System.nanoTime();
-        load.watch(true);
         step.take();
         awaitMore();
-        load.watch(false);
-        System.out.printf("%s: %.1f s, longest wait %.0f ms%n", name, (System.nanoTime() - began) / 1e9, load.longestMs());
+        System.out.printf("%s: %.1f s, longest wait %.0f ms%n", name, (System.nanoTime() - began) / 1e9, load.longestStallMs(began));
     }
 
     /** Waits until the clients write. */

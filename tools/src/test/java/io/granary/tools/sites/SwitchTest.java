@@ -2,6 +2,7 @@ package io.granary.tools.sites;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.endurance.SimulatedServer;
@@ -49,6 +50,9 @@ class SwitchTest extends TwoSites {
         soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
         assertThat(fullSyncs()).isEqualTo(fullSyncs);
         assertThat(writers.longestPause()).isLessThan(Duration.ofSeconds(1));
+
+        eu.ask("LPOP", "b");
+        assertThatThrownBy(() -> writers.verify(eu, 2)).as("a planted loss").hasMessageContaining("LOST 1 of");
     }
 
     @Simulated

@@ -1,11 +1,10 @@
 package io.granary.tools.trial;
 
 import com.google.common.collect.Comparators;
-import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.WriteHistory;
+import io.granary.node.kit.Writer;
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -13,11 +12,8 @@ import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -30,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write that was neither acknowledged nor refused may have been executed, but only once.
  */
-public final class CheckedLoad extends ClientThreads {
+public final class CheckedLoad implements AutoCloseable {
 
     private static final int REPLY_TIMEOUT_MS = 1000;
     private static final Access ACCESS = Access.within(REPLY_TIMEOUT_MS);
@@ -39,8 +35,6 @@ public final class CheckedLoad extends ClientThreads {
     private static final long COUNTER_PACE_NANOS = 200_000;
     private static final int FAR_EXPIRY_MS = 1_000_000;
     private static final int NEAR_EXPIRY_MS = 150;
-    /** The errors after which a client repeats the same write. */
-    private static final Set<String> REPEATED = Set.of("MOVED", "ASK", "TRYAGAIN");
 
     private final List<Address> nodes;
     private final Access access;
@@ -48,8 +42,6 @@ public final class CheckedLoad extends ClientThreads {
     /** Unique, so that the clients never use the keys of an earlier load. */
     private final String prefix = "load:" + Long.toString(System.nanoTime(), Character.MAX_RADIX) + ":";
     private final List<Client> clients = new ArrayList<>();
-    private final LongAdder done = new LongAdder();
-    private volatile boolean watching;
 
     /** The way in which a client writes to a key. */
     private enum Kind { SET, EXPIRING, PASSING, INCR, APPEND }
@@ -65,7 +57,7 @@ public final class CheckedLoad extends ClientThreads {
         }
     }
 
-    /** Starts one client that increments keys of each slot. It repeats no write, so an unavailable slot does not delay the others. */
+    /** Starts one client that increments keys of each slot. */
     static CheckedLoad startCounters(TrialCluster cluster, List<Integer> slots, int keysEach) {
         CheckedLoad load = new CheckedLoad(cluster.addresses(), Access.within(2 * REPLY_TIMEOUT_MS), Mode.COUNTERS);
         load.startClient(slots.stream().map(TrialCluster::tagOf).flatMap(tag -> IntStream.range(0, keysEach)
@@ -117,39 +109,25 @@ public final class CheckedLoad extends ClientThreads {
     }
 
     private void startClient(List<Key> keys, long paceNanos) {
-        clients.add(new Client(keys, paceNanos));
-        startThread("checked load", clients.getLast()::run);
+        ClusterConnection<Address> connection = TrialCluster.client(nodes, access);
+        Writer writer = new Writer(paceNanos, number -> keys.get(number % keys.size()).request(number)).waitingForReplica(1, mode.waitMs);
+        clients.add(new Client(keys, connection, writer.start(connection)));
     }
 
-    /** A key that one client writes, and the known results of the attempts to write it. */
-    private static final class Key {
+    private record Key(String name, Kind kind) {
 
-        private final String name;
-        private final Kind kind;
-        private final WriteHistory<Integer> history = new WriteHistory<>();
-        /** The attempts that a replica has confirmed, and the highest value of a counter after one of them. */
-        private final BitSet replicated = new BitSet();
-        private long replicatedCount;
-        private int attempts;
-
-        Key(String name, Kind kind) {
-            this.name = name;
-            this.kind = kind;
-        }
-
-        String[] request(String attempt) {
+        List<?> request(int number) {
             return switch (kind) {
-                case SET -> new String[] {"SET", name, attempt};
-                case EXPIRING -> new String[] {"SET", name, attempt, "PX", Integer.toString(FAR_EXPIRY_MS)};
-                case PASSING -> new String[] {"SET", name, attempt, "PX", Integer.toString(NEAR_EXPIRY_MS)};
-                case INCR -> new String[] {"INCR", name};
-                case APPEND -> new String[] {"APPEND", name, attempt + ","};
+                case SET -> List.of("SET", name, number);
+                case EXPIRING -> List.of("SET", name, number, "PX", FAR_EXPIRY_MS);
+                case PASSING -> List.of("SET", name, number, "PX", NEAR_EXPIRY_MS);
+                case INCR -> List.of("INCR", name);
+                case APPEND -> List.of("APPEND", name, number + ",");
             };
         }
 
         /** What is wrong with the value of the key. */
-        List<String> faults(@Nullable String text, long ttlMs, boolean allKept) {
-            WriteHistory<Integer> writes = history.requiring(ack -> allKept || replicated.get(ack.write()));
+        List<String> faults(WriteHistory<Integer> writes, @Nullable String text, long ttlMs) {
             List<Integer> held = text == null ? List.of() : Stream.of(text.split(",")).map(Integer::valueOf).toList();
             int count = held.isEmpty() ? 0 : held.getFirst();
             List<String> violations = switch (kind) {
@@ -162,104 +140,51 @@ public final class CheckedLoad extends ClientThreads {
                 case SET -> text == null || ttlMs == -1;
                 case EXPIRING -> text == null || ttlMs > 0;
                 case PASSING -> text == null;
-                case INCR -> held.size() <= 1 && count >= replicatedCount;
+                case INCR -> held.size() <= 1 && writes.acks().stream().allMatch(ack -> count >= Long.parseLong(ack.reply()));
                 case APPEND -> Comparators.isInStrictOrder(held, Comparator.naturalOrder());
             };
             return right ? List.of() : List.of(name + " (" + kind + ") holds " + text + " with ttl " + ttlMs + ": " + violations);
         }
     }
 
-    private final class Client {
+    /** Writes to its keys in turn. */
+    private record Client(List<Key> keys, ClusterConnection<Address> connection, Writer writer) {}
 
-        private final List<Key> keys;
-        private final long paceNanos;
-        private final ClusterConnection<Address> cluster = TrialCluster.client(nodes, access);
-        private volatile long longestNanos;
-        /** The start of the first attempt after the last acknowledged write; 0 if there was none. */
-        private long triedSinceNanos;
+    private interface KeyCheck {
+        List<String> faults(Key key, WriteHistory<Integer> writes) throws IOException;
+    }
 
-        Client(List<Key> keys, long paceNanos) {
-            this.keys = keys;
-            this.paceNanos = paceNanos;
-        }
-
-        private void run() {
-            for (int i = 0; !isStopped(); i++) {
-                write(keys.get(i % keys.size()));
-                if (paceNanos > 0) {
-                    LockSupport.parkNanos(paceNanos);
-                }
-            }
-            cluster.close();
-        }
-
-        private synchronized void write(Key key) {
-            int attempt = ++key.attempts;
-            if (triedSinceNanos == 0) {
-                triedSinceNanos = System.nanoTime();
-            }
-            boolean watched = watching;
-            do {
-                try {
-                    Frame reply = cluster.call(key.name, key.request(Integer.toString(attempt)));
-                    if (reply instanceof ErrorFrame refusal) {
-                        LockSupport.parkNanos(RETRY_NANOS);
-                        if (mode != Mode.COUNTERS && REPEATED.contains(refusal.code())) {
-                            continue;
-                        }
-                        break;
-                    }
-                    key.history.acknowledge(attempt);
-                    if (mode.waitMs > 0 && cluster.isReplicated(mode.waitMs)) {
-                        key.replicated.set(attempt);
-                        key.replicatedCount = key.kind == Kind.INCR ? Math.max(key.replicatedCount, Long.parseLong(reply.text())) : 0;
-                    } else if (mode == Mode.CONFIRMED) {
-                        return;
-                    }
-                    done.increment();
-                    longestNanos = watched ? Math.max(longestNanos, System.nanoTime() - triedSinceNanos) : longestNanos;
-                    triedSinceNanos = 0;
-                    return;
-                } catch (IOException _) {
-                    LockSupport.parkNanos(RETRY_NANOS);
-                    break;
-                }
-            } while (!isStopped());
-            if (cluster.mayHaveRun()) {
-                key.history.uncertain(attempt);
-            }
-        }
+    private Stream<Writer> writers() {
+        return clients.stream().map(Client::writer);
     }
 
     /** The number of acknowledged writes so far. */
     public long count() {
-        return done.sum();
+        return writers().mapToLong(mode == Mode.CONFIRMED ? Writer::confirmed : Writer::count).sum();
     }
 
-    /** Starts or stops recording how long writes take. */
-    public void watch(boolean on) {
-        if (on) {
-            clients.forEach(client -> client.longestNanos = 0);
-        }
-        watching = on;
+    /** The maximum of {@link Writer#longestStallMs}. */
+    public double longestStallMs(long sinceNanos) {
+        return writers().mapToDouble(writer -> writer.longestStallMs(sinceNanos)).max().orElse(0);
     }
 
-    /**
-     * The longest time in ms that a client has waited for an acknowledged write while durations were recorded, redirects and failed
-     * attempts included.
-     */
-    public double longestMs() {
-        return clients.stream().mapToLong(client -> client.longestNanos).max().orElse(0) / 1e6;
-    }
-
-    /** How often the clients have followed ASK. To be called after {@link #stop}. */
+    /** How often the clients have followed ASK. */
     int asked() {
-        return clients.stream().mapToInt(client -> client.cluster.asked()).sum();
+        return writers().mapToInt(writer -> writer.errors("ASK")).sum();
+    }
+
+    public void stop() {
+        writers().forEach(Writer::stop);
+    }
+
+    @Override
+    public void close() {
+        stop();
     }
 
     /** Takes a step between two writes of the client of {@link #startCounters}. */
     void pauseFor(Deadline.Step step) throws IOException {
-        synchronized (clients.getFirst()) {
+        synchronized (clients.getFirst().connection) {
             step.take();
         }
     }
@@ -270,11 +195,7 @@ public final class CheckedLoad extends ClientThreads {
      * @param allKept whether each acknowledged increment must survive, also if no replica has confirmed it
      */
     List<String> counterFaults(TrialCluster cluster, boolean allKept) throws IOException {
-        List<String> faults = new ArrayList<>();
-        for (Key key : clients.getFirst().keys) {
-            faults.addAll(key.faults(RedisTools.get(cluster, key.name), -1, allKept));
-        }
-        return faults;
+        return check(allKept, (key, writes) -> key.faults(writes, RedisTools.get(cluster, key.name), -1));
     }
 
     /**
@@ -283,18 +204,24 @@ public final class CheckedLoad extends ClientThreads {
      */
     public List<String> faults() throws IOException {
         LockSupport.parkNanos(NEAR_EXPIRY_MS * 1_000_000L * 2);
-        List<String> faults = new ArrayList<>();
         try (ClusterConnection<Address> reader = TrialCluster.client(nodes, access.waiting(REPLY_TIMEOUT_MS * 5))) {
-            for (Client client : clients) {
-                for (Key key : client.keys) {
-                    faults.addAll(faults(key, reader));
-                }
+            return check(mode != Mode.CONFIRMED, (key, writes) -> read(reader, key, writes));
+        }
+    }
+
+    private List<String> check(boolean allKept, KeyCheck check) throws IOException {
+        List<String> faults = new ArrayList<>();
+        for (Client client : clients) {
+            WriteHistory<Integer> writes = allKept ? client.writer.history() : client.writer.replicated();
+            for (Key key : client.keys) {
+                int turn = client.keys.indexOf(key);
+                faults.addAll(check.faults(key, writes.only(number -> number % client.keys.size() == turn)));
             }
         }
         return faults;
     }
 
-    private List<String> faults(Key key, ClusterConnection<Address> reader) throws IOException {
+    private static List<String> read(ClusterConnection<Address> reader, Key key, WriteHistory<Integer> writes) throws IOException {
         Deadline deadline = Deadline.inSeconds(VERIFY_SECONDS);
         while (true) {
             try {
@@ -303,7 +230,7 @@ public final class CheckedLoad extends ClientThreads {
                 if (ttl.isError()) {
                     throw new IOException(ttl.text());
                 }
-                return key.faults(value instanceof Frame.Null ? null : value.text(), Long.parseLong(ttl.text()), mode != Mode.CONFIRMED);
+                return key.faults(writes, value instanceof Frame.Null ? null : value.text(), Long.parseLong(ttl.text()));
             } catch (IOException failure) {
                 if (deadline.passed()) {
                     throw failure;

@@ -55,7 +55,7 @@ final class JobQueueTrial {
         for (TrialNode node : cluster.nodes()) {
             open(node);
         }
-        try (StandaloneJobs jobs = StandaloneJobs.start(addresses, PACE_NANOS)) {
+        try (StandaloneJobs jobs = new StandaloneJobs(addresses, PACE_NANOS)) {
             try {
                 kill(times, jobs);
             } catch (IOException | AssertionError failure) {

@@ -3,6 +3,7 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.Writer;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.trial.Trials.Handover;
@@ -100,7 +101,7 @@ class MixedStoriesTest extends ClusterStories {
 
     private void goesOnThroughCuts(TrialNode primary, TrialNode replica) throws IOException {
         long full = primary.info("stats").number("sync_full");
-        try (Writer writer = Writer.start(TrialCluster.tagOf(primary), cluster, primary)) {
+        try (Writer writer = Trials.startWriter(TrialCluster.tagOf(primary), cluster, primary)) {
             for (int i = 0; i < CUTS; i++) {
                 int before = writer.count();
                 assertThat(Deadline.inSeconds(SECONDS).await(() -> writer.count() > before + WRITES_BETWEEN_CUTS
@@ -109,7 +110,7 @@ class MixedStoriesTest extends ClusterStories {
             }
             writer.stop();
             assertEqualData(primary, replica);
-            assertThat(writer.lost(primary).lost()).isZero();
+            assertThat(Loss.of(writer, primary).lost()).isZero();
         }
         assertThat(primary.info("stats").number("sync_full")).isEqualTo(full);
     }

@@ -1,7 +1,8 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.WriteHistory.Ack;
+import io.granary.node.kit.Writer;
 import io.granary.tools.cluster.Deadline;
-import io.granary.tools.trial.Writer.Loss;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -12,6 +13,8 @@ public final class Partitions {
 
     private static final int TIMEOUT_SECONDS = 90;
     private static final int WARM_WRITES = 200;
+    /** So long that the client stays with the primary until it is redirected. */
+    private static final int REPLY_TIMEOUT_MS = 60_000;
 
     private Partitions() {}
 
@@ -59,7 +62,7 @@ public final class Partitions {
         TrialNode replica = cluster.replicaOf(victim);
         String tag = TrialCluster.tagOf(victim);
         Deadline deadline = Deadline.inSeconds(TIMEOUT_SECONDS);
-        try (Writer writer = Writer.startFaithful(tag, victim)) {
+        try (Writer writer = Trials.startWriter(tag, List.of(victim.address()), REPLY_TIMEOUT_MS)) {
             TrialCluster.require(deadline.await(() -> writer.confirmed() > WARM_WRITES), "the writer does not get going");
             apply(cut, network, cluster.nodes().size(), cluster.nodes().indexOf(victim));
             long struck = System.nanoTime();
@@ -74,10 +77,13 @@ public final class Partitions {
             TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after healing");
             writer.stop();
             TrialNode owner = cluster.ownerOf(victim);
-            List<Long> sent = writer.acknowledgedBy(victim, struck, healed);
+            // a write must also be sent during the cut, so that a stall of the client cannot make an earlier write count
+            List<Long> sent = writer.history().acks().stream()
+                    .filter(ack -> victim.address().equals(ack.server()) && ack.sentNanos() - struck >= 0 && ack.nanos() - healed < 0)
+                    .map(Ack::sentNanos).toList();
             return new Story(owner == replica, (tookOver - struck) / 1e6, sent.size(),
                     sent.isEmpty() ? 0 : (sent.getLast() - struck) / 1e6,
-                    takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.lost(owner));
+                    takesOver ? (int) sent.stream().filter(nanos -> nanos - tookOver >= 0).count() : 0, refused, Loss.of(writer, owner));
         } finally {
             network.heal();
         }

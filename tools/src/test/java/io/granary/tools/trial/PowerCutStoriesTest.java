@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.Writer;
 import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +54,7 @@ class PowerCutStoriesTest extends ClusterStories {
         }
         Map<TrialNode, Writer> writers = new HashMap<>();
         for (TrialNode primary : cluster.primaries()) {
-            writers.put(primary, Writer.start(TrialCluster.tagOf(primary), cluster, primary));
+            writers.put(primary, Trials.startWriter(TrialCluster.tagOf(primary), cluster, primary));
         }
         long begun = System.nanoTime();
         await().atMost(WRITES_TIMEOUT).until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
@@ -64,7 +67,7 @@ class PowerCutStoriesTest extends ClusterStories {
         long synced = lostMsMax == 0 ? System.nanoTime() : cut - lostMsMax * 1_000_000;
         for (TrialNode node : cluster.nodes()) {
             Writer writer = writers.get(node);
-            PowerCut.drop(node, writer == null ? null : writer.lastKeyBefore(synced), random);
+            PowerCut.drop(node, writer == null ? null : writer.key(acknowledgedBefore(writer, synced).getLast()), random);
         }
         for (TrialNode node : cluster.nodes()) {
             node.start();
@@ -72,7 +75,12 @@ class PowerCutStoriesTest extends ClusterStories {
         cluster.awaitRunning();
         cluster.awaitSettled();
         for (Map.Entry<TrialNode, Writer> shard : writers.entrySet()) {
-            assertThat(shard.getValue().lostFromBefore(cluster.ownerOf(shard.getKey()), synced)).as("seed %d", seed).isZero();
+            Set<Integer> missing = Loss.missing(shard.getValue(), cluster.ownerOf(shard.getKey()));
+            assertThat(acknowledgedBefore(shard.getValue(), synced)).as("seed %d", seed).noneMatch(missing::contains);
         }
+    }
+
+    private static List<Integer> acknowledgedBefore(Writer writer, long nanos) {
+        return writer.history().requiring(ack -> ack.nanos() - nanos < 0).acknowledged();
     }
 }

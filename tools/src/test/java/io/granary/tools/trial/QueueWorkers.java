@@ -2,22 +2,20 @@ package io.granary.tools.trial;
 
 import io.granary.node.kit.ClientThreads;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.kit.Writer;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers that take jobs from sixteen queues with scripts, as job frameworks do, and a client that adds jobs.
+ * Workers that take jobs from sixteen queues with scripts, as job frameworks do, and a {@link Writer} that adds jobs.
  *
  * <p>A job counts as added when a replica has it. A worker begins with a job when a replica knows that the worker has taken it. If
  * that is not certain, the worker asks again and gets the same job. Each script writes in any case, so that WAIT waits for it.
@@ -43,52 +41,27 @@ final class QueueWorkers extends ClientThreads {
             redis.call('INCR', KEYS[2])
             return redis.call('HDEL', KEYS[1], ARGV[1])""";
 
-    private final List<Address> nodes;
-    private final Set<String> added = ConcurrentHashMap.newKeySet();
-    private final Map<String, String> workerOfJob = new ConcurrentHashMap<>();
-    private final ConcurrentLinkedQueue<String> repeated = new ConcurrentLinkedQueue<>();
-    private volatile boolean adds = true;
+    private final Queue<Integer> begun = new ConcurrentLinkedQueue<>();
 
-    private QueueWorkers(TrialCluster cluster) {
-        nodes = cluster.nodes().stream().map(TrialNode::address).toList();
-    }
-
-    static QueueWorkers start(TrialCluster cluster, long seed) {
-        QueueWorkers workers = new QueueWorkers(cluster);
-        workers.run("adder", new Random(seed), workers::add);
+    QueueWorkers(TrialCluster cluster, long seed) {
         for (int i = 1; i <= WORKERS; i++) {
-            workers.run("worker" + i, new Random(seed + i), workers::work);
+            Random random = new Random(seed + i);
+            startThread("worker" + i, () -> work(connect(cluster), random));
         }
-        return workers;
     }
 
-    @FunctionalInterface
-    private interface Task {
-        void run(ClusterConnection<Address> client, Random random);
+    static Writer startProducer(TrialCluster cluster) {
+        return new Writer(PACE_NANOS, job -> List.of("EVAL", ADD, 1, key(job % QUEUES, "waiting"), job)).waitingForReplica(1, WAIT_MS)
+                .start(connect(cluster));
     }
 
-    private void run(String name, Random random, Task task) {
-        startThread(name, () -> {
-            try (ClusterConnection<Address> client = TrialCluster.client(nodes, Access.within(REPLY_TIMEOUT_MS))) {
-                task.run(client, random);
-            }
-        });
+    private static ClusterConnection<Address> connect(TrialCluster cluster) {
+        return TrialCluster.client(cluster.addresses(), Access.within(REPLY_TIMEOUT_MS));
     }
 
     /** The key of a queue, which lies in the same slot as its other keys. */
     private static String key(int queue, String name) {
         return "{queue" + queue + "}:" + name;
-    }
-
-    private void add(ClusterConnection<Address> client, Random random) {
-        for (int i = 0; adds && !isStopped(); i++) {
-            String waiting = key(random.nextInt(QUEUES), "waiting");
-            String job = "job" + i;
-            if (write(client, waiting, "EVAL", ADD, "1", waiting, job) != null) {
-                added.add(job);
-            }
-            LockSupport.parkNanos(PACE_NANOS);
-        }
     }
 
     private void work(ClusterConnection<Address> client, Random random) {
@@ -99,51 +72,31 @@ final class QueueWorkers extends ClientThreads {
             String tries = key(queue, "tries");
             Frame job = insist(client, taken, "EVAL", TAKE, "3", key(queue, "waiting"), taken, tries, name);
             if (job instanceof Frame.Bulk bulk) {
-                String before = workerOfJob.putIfAbsent(bulk.text(), name);
-                if (before != null) {
-                    repeated.add(bulk.text() + " by " + before + " and " + name);
-                }
+                begun.add(Integer.valueOf(bulk.text()));
                 insist(client, taken, "EVAL", FINISH, "2", taken, tries, name);
             }
         }
+        client.close();
     }
 
-    /** Sends a write once. Returns its reply, or null if it was refused, or if no replica is known to have it. */
-    private static @Nullable Frame write(ClusterConnection<Address> client, String key, String... request) {
-        try {
-            Frame reply = client.call(key, request);
-            return !reply.isError() && client.isReplicated(WAIT_MS) ? reply : null;
-        } catch (IOException _) {
-            return null;
-        }
-    }
-
-    /** Repeats a request until a replica has what it has written. */
-    private Frame insist(ClusterConnection<Address> client, String key, String... request) {
-        Frame reply = write(client, key, request);
-        while (reply == null && !isStopped()) {
+    /** Repeats a request until a replica has what it has written. Returns null if the workers stop before that. */
+    private @Nullable Frame insist(ClusterConnection<Address> client, String key, String... request) {
+        while (!isStopped()) {
+            try {
+                Frame reply = client.call(key, request);
+                if (!reply.isError() && client.isReplicated(WAIT_MS)) {
+                    return reply;
+                }
+            } catch (IOException _) {
+                // the next attempt goes to another node
+            }
             LockSupport.parkNanos(PACE_NANOS);
-            reply = write(client, key, request);
         }
-        return reply;
+        return null;
     }
 
-    /** How many jobs workers have begun with. */
-    int begun() {
-        return workerOfJob.size();
-    }
-
-    void addNoMore() {
-        adds = false;
-    }
-
-    /** The jobs that a replica has had and no worker has begun with. */
-    Set<String> waiting() {
-        return added.stream().filter(job -> !workerOfJob.containsKey(job)).collect(Collectors.toSet());
-    }
-
-    /** The jobs that were begun with twice, and by which workers. */
-    List<String> repeated() {
-        return List.copyOf(repeated);
+    /** The jobs that workers have begun, with repetitions. */
+    List<Integer> begun() {
+        return List.copyOf(begun);
     }
 }

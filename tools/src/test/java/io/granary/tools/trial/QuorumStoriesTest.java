@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
@@ -67,7 +68,7 @@ class QuorumStoriesTest extends ClusterStories {
         TrialNode replica = cluster.replicaOf(old);
         int slot = Integer.parseInt(source.ask("CLUSTER", "KEYSLOT", TrialCluster.tagOf(source)));
         long partialSyncs = partialSyncs(replica);
-        try (Writer writer = Writer.start(TrialCluster.tagOf(old), cluster, old)) {
+        try (Writer writer = Trials.startWriter(TrialCluster.tagOf(old), cluster, old)) {
             assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> writer.count() > 100)).isTrue();
             source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", old.ask("CLUSTER", "MYID"));
             Trials.handOver(replica);
@@ -82,7 +83,7 @@ class QuorumStoriesTest extends ClusterStories {
             int before = writer.count();
             assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> writer.count() > before + 100)).isTrue();
             writer.stop();
-            assertThat(writer.lost(cluster.ownerOf(old)).lost()).isZero();
+            assertThat(Loss.of(writer, cluster.ownerOf(old)).lost()).isZero();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.Writer;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.Trials.Handover;
 import java.io.IOException;
@@ -27,7 +28,7 @@ public final class Restarts {
         long begunNanos = System.nanoTime();
         try {
             for (TrialNode primary : cluster.primaries()) {
-                writers.put(primary, Writer.start(TrialCluster.tagOf(primary), cluster, primary));
+                writers.put(primary, Trials.startWriter(TrialCluster.tagOf(primary), cluster, primary));
             }
             for (TrialNode node : cluster.nodes()) {
                 node.ask("CONFIG", "SET", "shutdown-on-sigterm", keepsFiles ? "save failover" : "nosave failover");
@@ -52,7 +53,7 @@ public final class Restarts {
         List<Handover> costs = new ArrayList<>();
         for (Map.Entry<TrialNode, Writer> shard : writers.entrySet()) {
             Writer writer = shard.getValue();
-            costs.add(new Handover(writer.longestStallMs(begunNanos), writer.lost(cluster.ownerOf(shard.getKey()))));
+            costs.add(new Handover(writer.longestStallMs(begunNanos), Loss.of(writer, cluster.ownerOf(shard.getKey()))));
         }
         return costs;
     }

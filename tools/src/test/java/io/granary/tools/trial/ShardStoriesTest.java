@@ -3,6 +3,7 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.tools.trial.Trials.Handover;
@@ -72,18 +73,17 @@ class ShardStoriesTest extends ThreeShards {
     void workersDoEachJobOnceAlthoughAPrimaryIsKilled() throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
-        try (QueueWorkers workers = QueueWorkers.start(cluster, Simulation.seed())) {
-            await().until(() -> workers.begun() > JOBS);
+        try (Writer producer = QueueWorkers.startProducer(cluster); QueueWorkers workers = new QueueWorkers(cluster, Simulation.seed())) {
+            await().until(() -> workers.begun().size() > JOBS);
             victim.kill();
             await().until(() -> replica.info("replication").text("role").equals("master"));
             // no job of the shard is confirmed before it has a replica again
             victim.start();
             cluster.awaitSettled();
-            int before = workers.begun();
-            await().until(() -> workers.begun() > before + JOBS);
-            workers.addNoMore();
-            await().untilAsserted(() -> assertThat(workers.waiting()).as("lost jobs").isEmpty());
-            assertThat(workers.repeated()).as("jobs that were done twice").isEmpty();
+            int before = workers.begun().size();
+            await().until(() -> workers.begun().size() > before + JOBS);
+            producer.stop();
+            await().untilAsserted(() -> assertThat(producer.replicated().checkExactlyOnce(workers.begun())).isEmpty());
         }
     }
 

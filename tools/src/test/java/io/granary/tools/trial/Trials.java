@@ -1,13 +1,17 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.WriteHistory;
+import io.granary.node.kit.Writer;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
-import io.granary.tools.trial.Writer.Loss;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Trials of a cluster. Each trial takes a settled cluster, causes one event, measures its effects, and waits until the cluster
@@ -19,8 +23,22 @@ public final class Trials {
     private static final long PROBE_NANOS = 2_000_000;
     private static final int HANDOVER_SECONDS = 6;
     private static final int WARM_WRITES = 200;
+    private static final int REPLY_TIMEOUT_MS = 500;
+    private static final long PACE_NANOS = 500_000;
+    private static final int WRITES_PER_WAIT = 4;
+    private static final int WAIT_MS = 20;
 
     private Trials() {}
+
+    /** Starts a client that writes new keys with this hash tag, for {@link Loss}. */
+    static Writer startWriter(String tag, TrialCluster cluster, TrialNode first) {
+        return startWriter(tag, Stream.concat(Stream.of(first.address()), cluster.addresses().stream()).toList(), REPLY_TIMEOUT_MS);
+    }
+
+    static Writer startWriter(String tag, List<Address> nodes, int timeoutMs) {
+        return new Writer(PACE_NANOS, number -> List.of("SET", tag + ":" + number, number)).waitingForReplica(WRITES_PER_WAIT, WAIT_MS)
+                .start(TrialCluster.client(nodes, Access.within(timeoutMs)));
+    }
 
     /**
      * The effects of the loss of a primary.
@@ -57,8 +75,8 @@ public final class Trials {
         TrialNode replica = cluster.replicaOf(victim);
         TrialNode other = cluster.primaries().stream().filter(node -> node != victim).findFirst().orElseThrow();
         String tag = TrialCluster.tagOf(victim);
-        try (Writer writer = Writer.start(tag, cluster, victim);
-                Writer elsewhere = Writer.start(TrialCluster.tagOf(other), cluster, other)) {
+        try (Writer writer = startWriter(tag, cluster, victim);
+                Writer elsewhere = startWriter(TrialCluster.tagOf(other), cluster, other)) {
             Deadline deadline = Deadline.inSeconds(TAKEOVER_SECONDS);
             TrialCluster.require(deadline.await(() -> writer.confirmed() > WARM_WRITES && elsewhere.count() > WARM_WRITES),
                     "the writers do not get going");
@@ -69,7 +87,7 @@ public final class Trials {
             TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after the takeover");
             writer.stop();
             elsewhere.stop();
-            Loss loss = writer.lost(replica);
+            Loss loss = Loss.of(writer, replica);
             repair.strike(victim);
             cluster.awaitSettled();
             return new Takeover(outageMs, elsewhere.errors("CLUSTERDOWN"), elsewhere.longestStallMs(struck), loss);
@@ -120,13 +138,10 @@ public final class Trials {
             } finally {
                 victim.resume();
             }
-            List<Integer> acknowledged = acknowledged(connections);
+            WriteHistory<Integer> acknowledged = acknowledged(connections);
             cluster.awaitSettled();
-            int lost = 0;
-            for (int i : acknowledged) {
-                lost += replica.ask("EXISTS", tag + ":stale:" + i).equals("1") ? 0 : 1;
-            }
-            return new Stale(writes, acknowledged.size(), lost);
+            List<Integer> lost = acknowledged.lost(i -> replica.ask("EXISTS", tag + ":stale:" + i).equals("1"));
+            return new Stale(writes, acknowledged.count(), lost.size());
         } finally {
             for (Connection connection : connections) {
                 connection.close();
@@ -134,12 +149,12 @@ public final class Trials {
         }
     }
 
-    private static List<Integer> acknowledged(List<Connection> connections) {
-        List<Integer> acknowledged = new ArrayList<>();
+    private static WriteHistory<Integer> acknowledged(List<Connection> connections) {
+        WriteHistory<Integer> acknowledged = new WriteHistory<>();
         for (int i = 0; i < connections.size(); i++) {
             try {
                 if (connections.get(i).receive().text().equals("OK")) {
-                    acknowledged.add(i);
+                    acknowledged.acknowledge(i);
                 }
             } catch (IOException _) {
                 // an error reply or a closed connection is no acknowledgement
@@ -185,7 +200,7 @@ public final class Trials {
         TrialNode replica = cluster.replicaOf(primary);
         String tag = TrialCluster.tagOf(primary);
         Deadline deadline = Deadline.inSeconds(TAKEOVER_SECONDS);
-        try (Writer writer = Writer.start(tag, cluster, replica)) {
+        try (Writer writer = startWriter(tag, cluster, replica)) {
             TrialCluster.require(deadline.await(() -> writer.count() > WARM_WRITES), "the writer does not get going");
             long orderedNanos = System.nanoTime();
             handOver(replica);
@@ -193,7 +208,7 @@ public final class Trials {
             TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after the hand-over");
             writer.stop();
             double stallMs = writer.longestStallMs(orderedNanos);
-            Loss loss = writer.lost(replica);
+            Loss loss = Loss.of(writer, replica);
             cluster.awaitSettled();
             return new Handover(stallMs, loss);
         }

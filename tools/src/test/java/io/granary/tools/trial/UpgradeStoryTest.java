@@ -65,7 +65,7 @@ class UpgradeStoryTest extends ClusterStories {
         Map<String, String> samples = samplesOf(owners.of(SLOT_OF_SAMPLES));
         assertThat(samples).isNotEmpty();
         try (CollectionLoad load = CollectionLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), CLIENTS, seed);
-                StandaloneJobs jobs = StandaloneJobs.start(List.of(server), PACE_NANOS)) {
+                StandaloneJobs jobs = new StandaloneJobs(List.of(server), PACE_NANOS)) {
             List<TrialNode> formers = cluster.primaries();
             for (TrialNode former : formers) {
                 TrialNode replica = cluster.replicaOf(former);

@@ -110,7 +110,7 @@ class UpgradeVerbTest extends ClusterStories {
                 CheckedLoad load = CheckedLoad.start(nodes, _ -> true, CLIENTS, KEYS, PACE_NS)) {
             String command = operator.script() + " {node}";
             operator.failAfter(3);
-            load.watch(true);
+            long upgradeNanos = System.nanoTime();
 
             Run stopped = Run.expecting(1, "upgrade", any, "--run", command, "--timeout", PATIENCE_SECONDS);
             assertThat(stopped.err()).contains("has failed with exit code 7");
@@ -120,10 +120,11 @@ class UpgradeVerbTest extends ClusterStories {
             JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", Operator.beginning(stopped), "--json",
                     "--timeout", PATIENCE_SECONDS).json();
 
-            double longestMs = load.longestMs();
-            load.watch(true);
+            double longestMs = load.longestStallMs(upgradeNanos);
+            long failoverNanos = System.nanoTime();
             Run.expecting(0, "failover", any, any, "--timeout", PATIENCE_SECONDS);
-            System.out.printf("the longest wait of a client: %.0f ms, and %.0f ms in a planned failover%n", longestMs, load.longestMs());
+            System.out.printf("the longest wait of a client: %.0f ms, and %.0f ms in a planned failover%n", longestMs,
+                    load.longestStallMs(failoverNanos));
             load.stop();
             assertThat(load.faults()).isEmpty();
             assertThat(operator.faults()).isEmpty();

@@ -34,7 +34,7 @@ final class MemoryGroups implements Feature {
 
     private void push(ClusterClient client) throws IOException {
         assertThat(client.ask("SET", "queue:" + jobs.next(), "job").text()).isEqualTo("OK");
-        jobs.confirmEach();
+        jobs.confirm();
     }
 
     private void cache(ClusterClient client) throws IOException {

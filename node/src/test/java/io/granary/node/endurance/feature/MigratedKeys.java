@@ -32,7 +32,7 @@ final class MigratedKeys implements Feature {
     private void migrate(ClusterClient client) throws IOException {
         long number = written.next();
         assertThat(client.ask("SET", TAG + number, "value").text()).isEqualTo("OK");
-        written.confirmEach();
+        written.confirm();
         if (client.askFor(TAG, "MIGRATE", "127.0.0.1", Integer.toString(target.port()), TAG + number, "0", "5000").text().equals("OK")) {
             gone.add(number);
             ClusterClient.noteMoment(ClusterClient.slotOf(TAG), "a key has left");

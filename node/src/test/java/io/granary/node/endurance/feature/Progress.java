@@ -2,8 +2,11 @@ package io.granary.node.endurance.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
+import io.granary.node.kit.WriteHistory;
+import io.granary.resp.Frame;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /** A number that one client counts up, and writes. Other threads may read it. */
 final class Progress {
@@ -11,7 +14,9 @@ final class Progress {
     private final String name;
     private volatile long sent;
     private volatile long confirmed;
-    private final List<Long> each = new ArrayList<>();
+    private final WriteHistory<Long> history = new WriteHistory<>();
+    /** The numbers of {@link #confirmAppended}, by the length of the list after them. */
+    private final NavigableMap<Integer, Long> positions = new TreeMap<>();
 
     Progress(String name) {
         this.name = name;
@@ -23,6 +28,7 @@ final class Progress {
 
     /** The next number to write. */
     long next() {
+        history.send(sent + 1);
         return ++sent;
     }
 
@@ -33,18 +39,31 @@ final class Progress {
 
     /** The server has confirmed the latest number. */
     void confirm() {
+        history.acknowledge(sent);
         confirmed = sent;
     }
 
-    /** The server has confirmed the latest number, and has to keep each confirmed one. */
-    void confirmEach() {
+    /** The server has appended the latest number to a list, and has replied with its length. */
+    void confirmAppended(Frame reply) {
         confirm();
-        each.add(confirmed);
+        int length = Integer.parseInt(reply.text());
+        assertThat(history.checkCounter(length)).as(name).isEmpty();
+        assertThat(positions.tailMap(length)).as("%s: earlier writes at position %d or after it", name, length).isEmpty();
+        positions.put(length, sent);
     }
 
-    /** The numbers that the server has to keep. */
+    /** The server has not run the latest write. */
+    void refused() {
+        history.refuse(sent);
+    }
+
+    /** All confirmed numbers. */
     List<Long> each() {
-        return List.copyOf(each);
+        return history.acknowledged();
+    }
+
+    boolean hasNoConfirmation() {
+        return confirmed == 0;
     }
 
     long confirmed() {
@@ -54,6 +73,15 @@ final class Progress {
     /** The server has to have the last confirmed number, or one that was sent after it. */
     void check(long found) {
         assertThat(confirmed).as("%s: the server has confirmed none", name).isPositive();
-        assertThat(found).as("%s: the last confirmed number is %d", name, confirmed).isBetween(confirmed, sent);
+        assertThat(history.checkRegister(found)).as(name).isEmpty();
+    }
+
+    /** The list has to have each confirmed number once, at its confirmed position. */
+    void check(Frame list) {
+        List<Long> found = list.items().stream().map(item -> Long.valueOf(item.text())).toList();
+        assertThat(confirmed).as("%s: the server has confirmed none", name).isPositive();
+        assertThat(history.checkList(found)).as(name).isEmpty();
+        assertThat(found).as(name).hasSizeGreaterThanOrEqualTo(positions.lastKey());
+        positions.forEach((length, number) -> assertThat(found.get(length - 1)).as("%s: element %d", name, length).isEqualTo(number));
     }
 }

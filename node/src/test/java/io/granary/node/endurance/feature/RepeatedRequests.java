@@ -11,7 +11,7 @@ final class RepeatedRequests implements Feature {
 
     private static final String KEY = "count";
 
-    private final Count count = new Count("the requests");
+    private final Progress count = new Progress("the requests");
 
     @Override
     public List<Worker> workers() {
@@ -19,7 +19,7 @@ final class RepeatedRequests implements Feature {
     }
 
     private void push(ClusterClient client) throws IOException {
-        count.confirm(client.ask("RPUSH", KEY, count.sending()));
+        count.confirmAppended(client.ask("RPUSH", KEY, Long.toString(count.next())));
     }
 
     @Override

@@ -11,8 +11,8 @@ final class StandalonePort extends StandaloneFeature {
 
     private static final int DATABASE = 3;
 
-    private final Count pairs = new Count("the transactions on two keys");
-    private final Count pushes = new Count("the requests without a transaction");
+    private final Progress pairs = new Progress("the transactions on two keys");
+    private final Progress pushes = new Progress("the requests without a transaction");
 
     StandalonePort(int port) {
         super(port);
@@ -24,25 +24,25 @@ final class StandalonePort extends StandaloneFeature {
     }
 
     private void push(ClusterClient client) throws IOException {
-        Frame reply = ask(client, 0, "RPUSH", "pushes", pushes.sending());
+        Frame reply = ask(client, 0, "RPUSH", "pushes", Long.toString(pushes.next()));
         if (reply.isError()) {
             pushes.refused();
         } else {
-            pushes.confirm(reply);
+            pushes.confirmAppended(reply);
         }
     }
 
     /** Sends the requests of a transaction one by one, so that a change can come between them. */
     private void add(ClusterClient client) throws IOException {
         assertThat(ask(client, DATABASE, "MULTI").text()).isEqualTo("OK");
-        String element = pairs.sending();
+        String element = Long.toString(pairs.next());
         String one = ask(client, DATABASE, "RPUSH", "one", element).text();
         String other = ask(client, DATABASE, "RPUSH", "other", element).text();
         Frame result = ask(client, DATABASE, "EXEC");
         if (result instanceof Frame.Array array) {
             assertThat(List.of(one, other)).containsOnly("QUEUED");
             assertThat(array.items().getFirst()).isEqualTo(array.items().getLast());
-            pairs.confirm(array.items().getFirst());
+            pairs.confirmAppended(array.items().getFirst());
         } else {
             assertThat(result.isError()).as("%s", result).isTrue();
             pairs.refused();

@@ -15,7 +15,7 @@ final class StandaloneScripts extends StandaloneFeature {
     /** A client loads a further script behind so many calls, on average. */
     private static final int CALLS = 20;
 
-    private final Count runs = new Count("the runs of scripts");
+    private final Progress runs = new Progress("the runs of scripts");
     private final List<String> loaded = new ArrayList<>();
     private ClusterClient connected;
 
@@ -38,12 +38,12 @@ final class StandaloneScripts extends StandaloneFeature {
             return;
         }
         String script = loaded.get(ThreadLocalRandom.current().nextInt(loaded.size()));
-        Frame reply = ask(client, 0, "EVALSHA", script, "1", KEY, runs.sending());
+        Frame reply = ask(client, 0, "EVALSHA", script, "1", KEY, Long.toString(runs.next()));
         if (reply.isError()) {
             assertThat(reply.text()).doesNotStartWith("NOSCRIPT");
             runs.refused();
         } else {
-            runs.confirm(reply);
+            runs.confirmAppended(reply);
         }
     }
 

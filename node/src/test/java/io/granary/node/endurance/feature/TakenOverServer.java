@@ -59,7 +59,7 @@ final class TakenOverServer implements Feature {
 
     private static void write(ClusterClient client, int port, Progress keys) throws IOException {
         if (client.askNode(port, "SET", keys.name() + keys.next(), "value").text().equals("OK")) {
-            keys.confirmEach();
+            keys.confirm();
         }
     }
 

@@ -18,10 +18,10 @@ final class WholeScripts implements Feature {
             "for i = 1, " + WRITES + " do redis.call('INCR', KEYS[1]) end return redis.call('RPUSH', KEYS[2], ARGV[1])";
     private static final String RUNS = ":runs";
 
-    private final Map<String, Count> counts = new TreeMap<>();
+    private final Map<String, Progress> counts = new TreeMap<>();
 
     WholeScripts() {
-        KEYS.forEach(key -> counts.put(key, new Count("the runs of a script with many writes to " + key)));
+        KEYS.forEach(key -> counts.put(key, new Progress("the runs of a script with many writes to " + key)));
     }
 
     @Override
@@ -29,18 +29,18 @@ final class WholeScripts implements Feature {
         return KEYS.stream().<Worker>map(key -> client -> run(client, key, counts.get(key))).toList();
     }
 
-    private static void run(ClusterClient client, String key, Count runs) throws IOException {
-        Frame reply = client.askFor(key, "EVAL", SCRIPT, "2", key, key + RUNS, runs.sending());
+    private static void run(ClusterClient client, String key, Progress runs) throws IOException {
+        Frame reply = client.askFor(key, "EVAL", SCRIPT, "2", key, key + RUNS, Long.toString(runs.next()));
         if (reply.isError()) {
             runs.refused();
         } else {
-            runs.confirm(reply);
+            runs.confirmAppended(reply);
         }
     }
 
     @Override
     public boolean needsMoreWork() {
-        return counts.values().stream().anyMatch(Count::hasNoConfirmation);
+        return counts.values().stream().anyMatch(Progress::hasNoConfirmation);
     }
 
     @Override
