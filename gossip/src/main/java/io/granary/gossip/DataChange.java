@@ -1,6 +1,6 @@
 package io.granary.gossip;
 
-/** What replication must know about the data of this node. {@code RecoveryState} decides it: docs/internals/protocols/start.md. */
+/** What replication must know about the data of this node. {@code RecoveryState} decides it: docs/internals/protocols/recovery.md. */
 public enum DataChange {
 
     /** This node has restarted, and knows no node that it could ask. Its history becomes a new branch. */

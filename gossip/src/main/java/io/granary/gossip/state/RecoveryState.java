@@ -7,7 +7,7 @@ import io.granary.gossip.ReplicationStatus;
 
 /**
  * How far this node relies on its files, and what it may do therefore: serve, vote, be copied, and tell an offset. Other classes find out
- * when a state ends. Only this class changes it, and tells replication. docs/internals/protocols/start.md has the table of all states.
+ * when a state ends. Only this class changes it, and tells replication. docs/internals/protocols/recovery.md lists all states.
  *
  * <p>The state has three independent parts. Any other transition is a bug, and stops the node.
  *

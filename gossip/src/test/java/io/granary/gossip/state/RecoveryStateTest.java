@@ -11,7 +11,7 @@ import io.granary.gossip.state.RecoveryState.NodesFileState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The table of docs/internals/protocols/start.md. */
+/** The table of docs/internals/protocols/recovery.md. */
 final class RecoveryStateTest {
 
     private final Node myself = new Node(new NodeId("5".repeat(40)), "", 0);

@@ -12,14 +12,13 @@ public final class CommandReference {
     private static final String INTRODUCTION = """
             # Commands
 
-            Generated from the command table; a test keeps it so. `[x]` may be left out, `<x | y>` and `[x | y]` are
-            alternatives, `[x ...]` repeats. *Since* is the version of Redis that brought the command,
-            or of Valkey or Granary if Redis has no such command.
+            This page is generated from the command table. `[x]` is optional, `<x | y>` and `[x | y]` are alternatives, and
+            `[x ...]` can be repeated. *Since* is the Redis version that introduced the command, or the Valkey or Granary version if
+            Redis lacks it.
 
-            Redis cannot express everything that Granary stores. From Granary's RDB files and `DUMP` payloads, it loads sorted sets whose
-            members expire (`ZEXPIRE`) without these expiries, and collections with a limit (`LIMIT`) without this limit.
-            It loads no file that contains a path hash (`PHSET`), and neither does Valkey. Only Redis 8.12 loads files with compressed
-            bitmaps, which exist if `bitmap-default-roaring` is set.
+            When Redis loads Granary's RDB files or `DUMP` payloads, it drops the TTLs of sorted set members (`ZEXPIRE`) and
+            collection caps (`LIMIT`). Neither Redis nor Valkey can load a file that contains a path hash (`PHSET`). Compressed
+            (Roaring) bitmaps, which `bitmap-default-roaring` enables, require Redis 8.12.
             """;
 
     private CommandReference() {

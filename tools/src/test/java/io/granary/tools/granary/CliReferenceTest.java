@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 class CliReferenceTest {
 
     private static final Path PAGE = Path.of("../docs/reference/cli.md");
-    private static final String MARK = "<!-- From here on written from the verbs by CliReferenceTest. -->\n";
+    private static final String MARK = "<!-- From here on written from the subcommands by CliReferenceTest. -->\n";
 
     private final CommandSpec granary = GranaryCli.commandLine().getCommandSpec();
 
@@ -74,7 +74,7 @@ class CliReferenceTest {
     }
 
     private static String rows(List<String> rows) {
-        return rows.isEmpty() ? "" : "\n| | |\n|---|---|\n" + String.join("", rows);
+        return rows.isEmpty() ? "" : "\n| Argument | Description |\n|---|---|\n" + String.join("", rows);
     }
 
     private static String row(PositionalParamSpec parameter) {
