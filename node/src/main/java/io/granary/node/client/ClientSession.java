@@ -288,9 +288,14 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         return context().channel().isActive();
     }
 
-    /** Whether this is an ordinary client that waits for nothing. */
-    public boolean isAtRest() {
-        return !suspension.suspended() && input().isEmpty() && follower() == null && !ofPrimary();
+    /** Notes a hang-up that the event loop has not handled yet. Returns whether other clients may be served first. */
+    public boolean hungUp() {
+        return lastRequests.hungUp();
+    }
+
+    /** Whether the client has {@link #hungUp} while it was blocked. A job for it would be lost. From any thread. */
+    public boolean hasAbandonedWait() {
+        return lastRequests.abandonedWait();
     }
 
     /** Whether the client has closed its side of the connection, or the whole connection. */

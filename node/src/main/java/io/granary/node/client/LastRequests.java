@@ -15,6 +15,8 @@ final class LastRequests {
 
     private final ClientSession session;
     private Stage stage = Stage.OPEN;
+    /** Whether the client has closed its side while it was blocked. Other event loops read it. */
+    private volatile boolean abandonedWait;
 
     private enum Stage {
         /** The client can send more. */
@@ -36,7 +38,24 @@ final class LastRequests {
 
     /** Whether the client can send no more. */
     boolean begun() {
-        return stage != Stage.OPEN;
+        return stage != Stage.OPEN || abandonedWait;
+    }
+
+    boolean abandonedWait() {
+        return abandonedWait;
+    }
+
+    /** See {@link ClientSession#hungUp}. */
+    boolean hungUp() {
+        Suspension suspension = session.suspension();
+        if (!session.input().isEmpty() || session.follower() != null || session.ofPrimary()) {
+            return false;
+        }
+        if (suspension.isOnlyBlocked() && suspension.endsWithInput()) {
+            abandonedWait = true;
+            return true;
+        }
+        return !suspension.suspended();
     }
 
     /** Whether requests run although the connection is gone. */

@@ -60,6 +60,10 @@ public final class Suspension {
         return !reasons.isEmpty();
     }
 
+    boolean isOnlyBlocked() {
+        return reasons.size() == 1 && reasons.contains(Reason.BLOCKED);
+    }
+
     /** Whether requests wait only until the event loop has served its other clients, or for the throttle of writes. */
     boolean givesWay() {
         return reasons.contains(Reason.TURN);

@@ -100,7 +100,7 @@ public enum Transport {
 
     EventLoopGroup eventLoops(int count, ThreadFactory threads) {
         return switch (this) {
-            case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new, Transport::mayCloseLater));
+            case EPOLL -> eventLoops(count, threads, EpollHandler.factory(SleepReport::new, Transport::hungUp));
             case IO_URING -> eventLoops(count, threads, BufferRing.ioHandlerFactory());
             case KQUEUE -> eventLoops(count, threads, KQueueIoHandler.newFactory());
             case NIO -> NioEventLoops.of(count, threads);
@@ -111,9 +111,8 @@ public enum Transport {
         return new ClosingEventLoops(count, threads, handlers);
     }
 
-    /** A client that waits must end at once. Otherwise it could still pop a job, which would be lost. */
-    private static boolean mayCloseLater(Channel connection) {
-        return connection.pipeline().last() instanceof ClientSession session && session.isAtRest();
+    private static boolean hungUp(Channel connection) {
+        return connection.pipeline().last() instanceof ClientSession session && session.hungUp();
     }
 
     /** Sets what the connections of clients need with this transport. */

@@ -45,7 +45,7 @@ public final class EpollHandler extends ForwardingHandler {
         return factory(strategies, _ -> false);
     }
 
-    /** @param mayCloseLater whether the hang-up of a connection may wait for a later turn */
+    /** @param mayCloseLater learns of a hang-up beyond the limit of a turn, and returns whether it may wait for a later one */
     public static IoHandlerFactory factory(SelectStrategyFactory strategies, Predicate<Channel> mayCloseLater) {
         IoHandlerFactory factory = EpollIoHandler.newFactory(0, strategies);
         return executor -> new EpollHandler(factory.newHandler(executor), mayCloseLater);

@@ -218,6 +218,12 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         return demand;
     }
 
+    /** A client that keeps the time of its line has to pass it on, in {@link #leaveLine}. */
+    @Override
+    public boolean isSkipped() {
+        return session.hasAbandonedWait() && againAtMs == 0;
+    }
+
     /** Whether this thread is the client's event loop. */
     boolean isOfThisLoop() {
         return session.channel().eventLoop().inEventLoop();

@@ -100,10 +100,10 @@ final class KeyServing implements BlockedOnKeys {
 
     /** Runs the command of a client again. Returns whether the client still waits. */
     private boolean waitsOn(BlockedRequest client) {
-        if (!client.redirectIfMoved() && client.claim()) {
+        if (!client.session().hasAbandonedWait() && !client.redirectIfMoved() && client.claim()) {
             client.session().runFor(() -> run(client));
         } else {
-            // The wait has just ended. Its end is handled on another thread, which needs the lock to take the client out of its line.
+            // The wait has just ended, but the client's event loop has not yet taken the client out of its line.
             client.leaveLine();
         }
         return client.isInLine();

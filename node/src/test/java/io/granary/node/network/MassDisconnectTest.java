@@ -38,9 +38,27 @@ class MassDisconnectTest {
     }
 
     @Test
+    void theRequestDoesNotWaitForAllBlockedClients() {
+        blockCrowd();
+        assertThat(afterHangUps("CLIENT", "LIST").lines().count()).isGreaterThan(CROWD / 2);
+        awaitInfo("connected_clients:1", "blocked_clients:0", "total_blocking_keys:0");
+    }
+
+    @Test
+    void aJobReachesTheWorkerBehindTheCrowd() {
+        blockCrowd();
+        try (Connection worker = node.connect()) {
+            worker.request("BLMOVE", "jobs", "taken", "LEFT", "LEFT", "0");
+            awaitInfo("blocked_clients:" + (CROWD + 1));
+            afterHangUps("RPUSH", "jobs", "job");
+            assertThat(worker.frame().text()).isEqualTo("job");
+        }
+        awaitInfo("connected_clients:1", "blocked_clients:0", "total_blocking_keys:0");
+    }
+
+    @Test
     void noWorkerThatHasHungUpGetsAJob() {
-        crowd.forEach(worker -> worker.request("BLPOP", "jobs", "0"));
-        await().until(() -> other.cli("INFO", "clients").contains("blocked_clients:" + CROWD));
+        blockCrowd();
         assertThat(afterHangUps("RPUSH", "jobs", "job")).isEqualTo("1");
         assertThat(other.cli("LLEN", "jobs")).isEqualTo("(integer) 1");
     }
@@ -49,6 +67,15 @@ class MassDisconnectTest {
     void theRequestDoesNotOvertakeTheLastRequestsOfTheCrowd() {
         crowd.forEach(client -> client.cli("PING"));
         assertThat(afterHangUps(client -> client.request("INCR", "left"), "GET", "left")).isEqualTo(Integer.toString(CROWD));
+    }
+
+    private void blockCrowd() {
+        crowd.forEach(worker -> worker.request("BLPOP", "urgent", "jobs", "0"));
+        awaitInfo("blocked_clients:" + CROWD);
+    }
+
+    private void awaitInfo(String... lines) {
+        await().untilAsserted(() -> assertThat(other.ask("INFO", "clients").text().lines()).contains(lines));
     }
 
     private String afterHangUps(String... request) {

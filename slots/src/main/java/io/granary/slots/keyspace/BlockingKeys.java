@@ -46,6 +46,7 @@ final class BlockingKeys {
 
     // the fields of a place
     private static final CellRing OF_LINE = new CellRing(0);
+    /** {@code NONE} after a pass has skipped the place. */
     private static final int LINE = CellRing.BYTES;
     private static final int CLIENT = LINE + Long.BYTES;
     private static final int NEXT_OF_CLIENT = CLIENT + Long.BYTES;
@@ -158,10 +159,17 @@ final class BlockingKeys {
 
     private void removeFirstPlace(Client client) {
         long place = client.firstPlace;
-        long line = memory.getLong(place + LINE);
         client.firstPlace = memory.getLong(place + NEXT_OF_CLIENT);
-        memory.setLong(line + FIRST_PLACE, OF_LINE.remove(memory, firstPlace(line), place));
+        if (memory.getLong(place + LINE) != NONE) {
+            leaveLine(client, place);
+        }
         memory.free(place);
+    }
+
+    private void leaveLine(Client client, long place) {
+        long line = memory.getLong(place + LINE);
+        memory.setLong(line + FIRST_PLACE, OF_LINE.remove(memory, firstPlace(line), place));
+        memory.setLong(place + LINE, NONE);
         if (client.waiter.demand().endsWithoutValue() && memory.addInt(lines.sharedFields(line) + WITHOUT_VALUE, -1) == 0) {
             keysWithoutValue--;
         }
@@ -180,7 +188,7 @@ final class BlockingKeys {
     }
 
     boolean isEmpty() {
-        return lines.isEmpty();
+        return byWaiter.isEmpty();
     }
 
     boolean holds(byte[] key) {
@@ -207,6 +215,19 @@ final class BlockingKeys {
     }
 
     /**
+     * The client that a pass visits next. Skipped clients lose only this place, because thousands of them may have
+     * many keys each. The last place of a line stays, so that the numbers of keys do not change.
+     */
+    private Client nextToVisit(long line) {
+        Client head = head(line);
+        while (head.waiter.isSkipped() && OF_LINE.next(memory, firstPlace(line), firstPlace(line)) != NONE) {
+            leaveLine(head, firstPlace(line));
+            head = head(line);
+        }
+        return head;
+    }
+
+    /**
      * Makes a pass over the clients of a key.
      *
      * @param concerns whether the key in its present state concerns a demand
@@ -217,7 +238,7 @@ final class BlockingKeys {
         long begun = ++time;
         Queue<Client> heads = new PriorityQueue<>(this::compare);
         for (long line = lines.first(name); line != NONE; line = lines.next(line)) {
-            Client head = head(line);
+            Client head = nextToVisit(line);
             if (concerns.test(head.waiter.demand())) {
                 heads.add(head);
             }
@@ -239,7 +260,7 @@ final class BlockingKeys {
                 moveToEnd(client);
             }
             // A client that has gone to the end of its line during the pass gets no second turn.
-            if (line != NONE && head(line).arrived < begun) {
+            if (line != NONE && nextToVisit(line).arrived < begun) {
                 heads.add(head(line));
             }
         }
@@ -257,7 +278,7 @@ final class BlockingKeys {
         }
         for (long place = client.firstPlace; place != NONE; place = memory.getLong(place + NEXT_OF_CLIENT)) {
             long line = memory.getLong(place + LINE);
-            long passed = memory.getLong(lines.sharedFields(line) + PASSED);
+            long passed = line == NONE ? 0 : memory.getLong(lines.sharedFields(line) + PASSED);
             if (passed > moved && lines.find(lines.name(line), other.group.number) == NONE) {
                 moved = passed;
             }

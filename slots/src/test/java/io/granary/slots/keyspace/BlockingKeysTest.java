@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -73,6 +74,30 @@ class BlockingKeysTest {
         serve(KEY, _ -> visited.size() < 2, _ -> true);
         assertThat(visited).containsExactly(0, 1);
         assertThat(checks).isLessThan(10);
+    }
+
+    @Test
+    void aPassLeavesTheRemovalOfDisconnectedClientsForLater() {
+        record Disconnected(int number, PackedNames keys, Demand demand, boolean isSkipped) implements KeyWaiter {}
+        Client connected = Client.of(CROWD, ValueType.STREAM, "group", List.of(KEY, key("other")));
+        List<Disconnected> crowd = IntStream.range(0, CROWD)
+                .mapToObj(i -> new Disconnected(i, connected.keys(), connected.demand(), true)).toList();
+        crowd.forEach(waiting::add);
+        waiting.add(connected);
+        serve(KEY, _ -> true, _ -> true);
+        assertThat(visited).containsExactly(CROWD);
+        assertThat(waiting.keysWithoutValue()).isEqualTo(1);
+
+        waiting.serve(key("other"), _ -> true, last -> {
+            assertThat(last).isSameAs(crowd.getLast());
+            waiting.remove(last);
+            return false;
+        });
+        assertThat(waiting.isEmpty()).as("the other clients still have memory").isFalse();
+        crowd.forEach(waiting::remove);
+        assertThat(waiting.isEmpty()).isTrue();
+        assertThat(waiting.keysWithoutValue()).isZero();
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
