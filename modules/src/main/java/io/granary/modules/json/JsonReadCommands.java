@@ -17,6 +17,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.packed.NativeBytes;
 import java.nio.ByteBuffer;
@@ -216,7 +217,10 @@ public final class JsonReadCommands {
                 } else {
                     text(call, document, path, Layout.COMPACT);
                 }
-            } catch (CommandException _) {
+            } catch (CommandException error) {
+                if (HeapRoom.isFull(error)) {
+                    throw error;
+                }
                 // The key has another type, or the document has no value at the path.
                 call.reply().nullBulk();
             }

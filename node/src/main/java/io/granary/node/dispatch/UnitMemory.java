@@ -60,6 +60,7 @@ public final class UnitMemory extends AllocationGate {
     private final MemoryBudget budget;
     private final Demands demands;
     private final UnitCleanup cleanup;
+    private final PostponedCollection postponed;
     private @Nullable Forecast forecast;
     /** The call of a script's command, while that runs. */
     private @Nullable NodeCall ofScript;
@@ -77,6 +78,7 @@ public final class UnitMemory extends AllocationGate {
     private boolean changedData;
     private boolean refused;
     private boolean waitedInVain;
+    private boolean reclaimed;
     /** Whether the latest command has allocated a long buffer. */
     private boolean buffered;
     private long reservedBytes;
@@ -93,6 +95,11 @@ public final class UnitMemory extends AllocationGate {
         budget = services.condition().budget();
         demands = services.demands();
         cleanup = new UnitCleanup(services);
+        postponed = new PostponedCollection(call);
+    }
+
+    PostponedCollection postponed() {
+        return postponed;
     }
 
     // ---- commands ----
@@ -135,12 +142,14 @@ public final class UnitMemory extends AllocationGate {
         wrote = false;
         changedData = false;
         waitedInVain = false;
+        reclaimed = false;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
         addedBytes = 0;
         baseBytes = 0;
         cleanup.endUnit();
+        postponed.endUnit();
         if (replySpill != null) {
             replySpill.close();
             replySpill = null;
@@ -343,14 +352,27 @@ public final class UnitMemory extends AllocationGate {
             // the room for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> !fits(bytes) && lacksWithoutGarbage(bytes);
+            case JAVA_HEAP -> reclaimFor(bytes) && lacks(bytes);
         };
     }
 
+    @Override
+    public void collect(Runnable collection) {
+        dirty = true;
+        postponed.request(collection);
+    }
+
     /** A script can promote garbage faster than housekeeping collects it. */
-    private boolean lacksWithoutGarbage(long bytes) {
-        budget.ledger().releaseNow();
-        return lacks(bytes);
+    @Override
+    public boolean reclaimFor(long bytes) {
+        dirty = true;
+        if (!applies() || fits(bytes)) {
+            return false;
+        }
+        boolean first = !reclaimed;
+        reclaimed = true;
+        collect(() -> budget.ledger().releaseForRequest(first));
+        return true;
     }
 
     private long usableReserveBytes() {

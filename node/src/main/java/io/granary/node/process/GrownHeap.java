@@ -17,6 +17,8 @@ final class GrownHeap {
     private long survivingBytes;
     /** The calls since the heap has last grown. */
     private long occasions;
+    /** Whether the survivors of the latest growth may belong to a request. */
+    private boolean survivorsUnconfirmed;
 
     GrownHeap(LongSupplier bytes, Runnable collection) {
         this.bytes = bytes;
@@ -29,10 +31,32 @@ final class GrownHeap {
     synchronized void collectIfDue(long worthwhileBytes) {
         long now = bytes.getAsLong();
         occasions = now > survivingBytes + worthwhileBytes ? 1 : occasions + 1;
+        survivorsUnconfirmed |= occasions == 1;
         survivingBytes = Math.min(survivingBytes, now);
         if (now > initialBytes + worthwhileBytes && Long.bitCount(occasions) == 1) {
-            collection.run();
-            survivingBytes = bytes.getAsLong();
+            collect();
         }
+    }
+
+    /**
+     * Collects for a request that would be refused: after a growth, and once more for the next request, because the
+     * cause of the growth may have ended. Repeated refusals neither collect nor count as occasions.
+     *
+     * @param first whether the request has not asked before
+     */
+    synchronized void collectForRequest(long worthwhileBytes, boolean first) {
+        long now = bytes.getAsLong();
+        survivingBytes = Math.min(survivingBytes, now);
+        if (now > survivingBytes + worthwhileBytes) {
+            collectIfDue(worthwhileBytes);
+        } else if (first && survivorsUnconfirmed && now > initialBytes + worthwhileBytes) {
+            survivorsUnconfirmed = false;
+            collect();
+        }
+    }
+
+    private void collect() {
+        collection.run();
+        survivingBytes = bytes.getAsLong();
     }
 }

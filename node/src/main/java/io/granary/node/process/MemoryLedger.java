@@ -112,10 +112,10 @@ public final class MemoryLedger {
         return uncounted != null && uncounted.trim(urgent);
     }
 
-    /** As {@link #release}, however recent the last one was. It causes a GC pause if the Java heap has grown. */
-    public void releaseNow() {
+    /** See {@link MemoryMeter#releaseForRequest}. It causes a GC pause if the Java heap has grown. */
+    public void releaseForRequest(boolean first) {
         if (meter != null) {
-            meter.release(limit.keptBytes());
+            meter.releaseForRequest(limit.keptBytes(), first);
             invalidate();
         }
     }

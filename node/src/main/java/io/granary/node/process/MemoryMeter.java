@@ -29,6 +29,11 @@ public interface MemoryMeter {
     /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
     void release(long worthwhileBytes);
 
+    /** As {@link #release}, for a request that would be refused, and may ask at any rate. {@code first} marks its first call. */
+    default void releaseForRequest(long worthwhileBytes, boolean first) {
+        release(worthwhileBytes);
+    }
+
     /** The pauses of one garbage collector since the start: their number, and their total length. */
     record Pauses(long count, long ms) {}
 

@@ -65,6 +65,12 @@ public final class ProcessMemory implements MemoryMeter {
     }
 
     @Override
+    public void releaseForRequest(long worthwhileBytes, boolean first) {
+        heap.collectForRequest(worthwhileBytes, first);
+        trim();
+    }
+
+    @Override
     public List<Pauses> pauses() {
         return GarbageCollectors.pauses();
     }

@@ -60,11 +60,19 @@ final class ScriptHost implements LuaHost {
     }
 
     private void require(long bytes) {
-        long now = Runtime.getRuntime().totalMemory();
-        heapBytes = heapBytes == 0 ? now : Math.min(heapBytes, now);
-        ScriptMemory.requireBudget(bytes, now - heapBytes, ofClient);
+        long grownBytes = measureGrowth();
+        if (ScriptMemory.reclaimFor(bytes, grownBytes)) {
+            grownBytes = measureGrowth();
+        }
+        ScriptMemory.requireBudget(bytes, grownBytes, ofClient);
         memory.reserve(bytes, allocatedBytes);
         reservedBytes = bytes;
+    }
+
+    private long measureGrowth() {
+        long now = Runtime.getRuntime().totalMemory();
+        heapBytes = heapBytes == 0 ? now : Math.min(heapBytes, now);
+        return now - heapBytes;
     }
 
     private void release() {

@@ -4,6 +4,7 @@ import io.granary.lua.LuaError;
 import io.granary.lua.LuaString;
 import io.granary.lua.interpreter.Chunk;
 import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.AllocationGate;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -40,10 +41,21 @@ final class ScriptMemory {
      * @param ofClient false if the script may be a stored library
      */
     static void requireBudget(long bytes, long grownBytes, boolean ofClient) {
-        long needed = bytes + Math.clamp(grownBytes, 0, YOUNG_BYTES);
+        long needed = neededBytes(bytes, grownBytes);
         if (needed > SMALL_SCRIPT_BYTES && JavaHeap.exceedsBudget(needed, ofClient)) {
             throw new LuaError("not enough memory for scripts. Give the node more memory (memory-limit), or lower maxmemory");
         }
+    }
+
+    /** Collects garbage if {@link #requireBudget} would fail. Returns whether the growth has to be measured again. */
+    static boolean reclaimFor(long bytes, long grownBytes) {
+        long needed = neededBytes(bytes, grownBytes);
+        AllocationGate gate = needed > SMALL_SCRIPT_BYTES ? AllocationGate.active() : null;
+        return gate != null && gate.reclaimFor(needed);
+    }
+
+    private static long neededBytes(long bytes, long grownBytes) {
+        return bytes + Math.clamp(grownBytes, 0, YOUNG_BYTES);
     }
 
     /** How much a script may still hold of so many bytes that it has read. */

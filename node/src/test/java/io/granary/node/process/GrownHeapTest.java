@@ -32,6 +32,32 @@ class GrownHeapTest {
     }
 
     @Test
+    void whatARefusedScriptHeldIsCollectedForTheNextRequest() {
+        refuseLargeScript();
+        alive = 20;
+        heap.collectForRequest(8, true);
+        assertThat(size).isEqualTo(20);
+    }
+
+    @Test
+    void refusalsCostTwoPausesAndDoNotDelayHousekeeping() {
+        refuseLargeScript();
+        for (int i = 0; i < 5000; i++) {
+            heap.collectForRequest(8, true);
+        }
+        assertThat(collections).isEqualTo(2);
+        assertThat(collectionsIn(1)).isOne();
+    }
+
+    private void refuseLargeScript() {
+        size = 100;
+        alive = 100;
+        for (int i = 0; i < 5000; i++) {
+            heap.collectForRequest(8, i == 0);
+        }
+    }
+
+    @Test
     void livingObjectsCostFewPausesAndAreCollectedAfterTheirEnd() {
         size = 50;
         alive = 50;

@@ -27,6 +27,20 @@ public abstract class AllocationGate {
     /** Whether the allocation has to fail. */
     public abstract boolean refuses(Use use, long bytes);
 
+    /** Collects garbage if so many further bytes of the Java heap exceed the memory limit. Returns whether they did. */
+    public boolean reclaimFor(long bytes) {
+        return false;
+    }
+
+    /**
+     * Decides when a full GC runs that an allocation needs. The caller measures again afterwards.
+     *
+     * @throws MemoryExhaustedException if the command has to release its lock first. It runs again after the collection
+     */
+    public void collect(Runnable collection) {
+        collection.run();
+    }
+
     /** Returns a task in which gates can be installed. Any other thread ignores them. */
     public static Runnable enabledIn(Runnable task) {
         return () -> ScopedValue.where(OF_THREAD, new Holder()).run(task);
