@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
@@ -15,8 +15,8 @@ class MigrateWithReplicasTest {
     /** Otherwise the key would come back with the election of the replica. */
     @Simulated
     void okMeansThatTheReplicaHasTheDeletion() throws IOException {
-        Cuts cuts = new Cuts();
-        try (EmbeddedCluster cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000");
+        try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
+                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"));
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             String target = Integer.toString(other.node(0).port());
@@ -24,7 +24,7 @@ class MigrateWithReplicasTest {
             assertThat(client.ask("MSET", "{b}1", "v", "{b}2", "v").text()).isEqualTo("OK");
             assertThat(client.ask("MIGRATE", "127.0.0.1", target, "{b}1", "0", "5000").text()).isEqualTo("OK");
 
-            cuts.cut(cluster.node(0), cluster.node(3));
+            cluster.cut(cluster.node(0), cluster.node(3));
 
             assertThat(client.ask("MIGRATE", "127.0.0.1", target, "{b}2", "0", "5000").text()).startsWith("UNCONFIRMED");
         }
@@ -32,14 +32,13 @@ class MigrateWithReplicasTest {
 
     @Simulated
     void withoutAQuorumWaitCoversTheDeletion() throws IOException {
-        Cuts cuts = new Cuts();
-        try (EmbeddedCluster cluster = cuts.start();
+        try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1));
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             assertThat(client.ask("SET", "{b}", "v").text()).isEqualTo("OK");
             assertThat(client.ask("WAIT", "1", "5000").text()).isEqualTo("1");
 
-            cuts.cut(cluster.node(0), cluster.node(3));
+            cluster.cut(cluster.node(0), cluster.node(3));
 
             assertThat(client.ask("MIGRATE", "127.0.0.1", Integer.toString(other.node(0).port()), "{b}", "0", "5000").text())
                     .isEqualTo("OK");

@@ -6,6 +6,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.slotmigration.SlotMigrations;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -47,9 +48,9 @@ class AbandonedImportTest {
     }
 
     /** The successor removes no keys while the cluster is down. So the first target has to remember them until it leads again. */
-    private static void replaceTargetTwice(Consumer<DurableNode> beforeFailover) {
+    private static void replaceTargetTwice(Consumer<JvmNode> beforeFailover) {
         try (DurableCluster cluster = new DurableCluster(1000)) {
-            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
@@ -59,7 +60,7 @@ class AbandonedImportTest {
             int index = Simulation.lines().size();
             beforeFailover.accept(cluster.p2);
             assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
-            DurableCluster.awaitLogged("finished. State: ", index);
+            Simulation.awaitLogged("finished. State: ", index);
             assertThat(keysOfSlot(cluster.p2)).isEqualTo("1");
             assertThat(cluster.p2.ask("DBSIZE")).isEqualTo("0");
 
@@ -75,7 +76,7 @@ class AbandonedImportTest {
     @Simulated(seeds = 8)
     void aTargetThatLeadsAgainAtOnceDoesNotGoOnWithItsImport() throws IOException {
         try (DurableCluster cluster = new DurableCluster(1000)) {
-            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
             KeyWriters writers = new KeyWriters(cluster);
             assertThat(cluster.p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "50000")).isTrue();
@@ -92,7 +93,7 @@ class AbandonedImportTest {
         }
     }
 
-    private static void leadQuickly(DurableNode node) {
+    private static void leadQuickly(JvmNode node) {
         for (int ms = 0; !node.view().myself().isPrimary(); ms++) {
             assertThat(ms).as("milliseconds until %s leads", node).isLessThan(10_000);
             if (ms % 20 == 0) {
@@ -116,8 +117,8 @@ class AbandonedImportTest {
     /** The import ends in the replication stream only when the cluster is ok again. With a quorum, R2 would not sync before. */
     private static void restartTargetsShard(String moment, int aloneMs) {
         try (DurableCluster cluster = new DurableCluster(1000, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no")) {
-            DurableNode replica = cluster.newReplica("R2", cluster.p2);
-            cluster.await("the cluster is whole", cluster::isWhole);
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitWhole();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, moment);
             if (aloneMs > 0) {
@@ -148,7 +149,7 @@ class AbandonedImportTest {
             cluster.p1.kill(true);
             int index = Simulation.lines().size();
             assertThat(cluster.p2.ask("BGREWRITEAOF")).contains("started");
-            DurableCluster.awaitLogged("Background AOF rewrite finished", index);
+            Simulation.awaitLogged("Background AOF rewrite finished", index);
             // the next sync is due a second after that of this write
             assertThat(cluster.p2.ask("SET", "{c}", "1")).isEqualTo("OK");
             Pause.ms(10);
@@ -166,7 +167,7 @@ class AbandonedImportTest {
     @Simulated
     void aReplicaLearnsOfTheImportFromItsFullSync() {
         try (DurableCluster cluster = new DurableCluster(1000, "--repl-diskless-sync-delay", "0")) {
-            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
@@ -175,7 +176,7 @@ class AbandonedImportTest {
             int index = Simulation.lines().size();
             assertThat(cluster.p2.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
             assertThat(cluster.p2.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
-            DurableCluster.awaitLogged("REPLICA sync: Finished with success", index);
+            Simulation.awaitLogged("REPLICA sync: Finished with success", index);
             cluster.p2.kill(true);
             cluster.await("R2 has the key", () -> keysOfSlot(replica).equals("1"));
             assertThat(replica.ask("DBSIZE")).isEqualTo("0");
@@ -206,7 +207,7 @@ class AbandonedImportTest {
     @Simulated
     void anImportThatNeverBeganLeavesNothingOpenAtTheReplica() {
         try (DurableCluster cluster = new DurableCluster(15_000)) {
-            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            JvmNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
             cluster.p2.disk().syncMs(3000);
             int index = Simulation.lines().size();
@@ -214,7 +215,7 @@ class AbandonedImportTest {
                     .isTrue();
             Pause.ms(2000);
             cluster.p2.disk().full(true);
-            DurableCluster.awaitLogged("State: failed", index);
+            Simulation.awaitLogged("State: failed", index);
             cluster.p2.disk().full(false);
             cluster.p2.disk().syncMs(0);
             cluster.awaitCountedReplicas();
@@ -227,7 +228,7 @@ class AbandonedImportTest {
         }
     }
 
-    private static String keysOfSlot(DurableNode node) {
+    private static String keysOfSlot(JvmNode node) {
         return node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(DurableCluster.SLOT));
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.endurance.ShardOfThree.Voters;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.FolderCopy;
@@ -140,7 +141,7 @@ class AvailabilityTest {
         }
         switch (fault) {
             case FLAP -> shard.flap(node, ThreadLocalRandom.current().nextInt(NODE_TIMEOUT_MS / 2, NODE_TIMEOUT_MS * 3 / 2));
-            case FAILOVER -> Simulation.note(PlayCluster.ask(node.port(), "CLUSTER", "FAILOVER"));
+            case FAILOVER -> Simulation.note(OneRequest.tryAsk(node.port(), "CLUSTER", "FAILOVER"));
             case RESTART -> node.terminate();
             case BLACKOUT -> atOnce(cutThePower(), shard::start);
             case CRASH -> node.kill(false);
@@ -191,7 +192,7 @@ class AvailabilityTest {
         shard.start(primary);
         shard.awaitRecovery();
         if (!primary.view().isMine(0)) {
-            assertThat(PlayCluster.ask(primary.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
+            assertThat(OneRequest.tryAsk(primary.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
         }
         requireSteadyService();
         replica.terminate();
@@ -227,7 +228,7 @@ class AvailabilityTest {
     @Simulated
     void aValidityFactorFromConfigSetCountsAtOnceOnAllNodes() throws IOException {
         form(2, "--cluster-shared", "settings");
-        assertThat(PlayCluster.ask(primary.port(), "CONFIG", "SET", "cluster-replica-validity-factor", "10")).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(primary.port(), "CONFIG", "SET", "cluster-replica-validity-factor", "10")).isEqualTo("OK");
         loseTheMajorityForLong();
         requireOutageUntilAllRun();
     }
@@ -252,8 +253,8 @@ class AvailabilityTest {
     @Simulated
     void withoutAWriteQuorumAReplicaThatHasSeenItselfFallBehindIsNotElected() throws IOException {
         form(1, "--cluster-promise", "off");
-        assertThat(PlayCluster.ask(replica.port(), "CONFIG", "SET", "masteruser", "unknown", "masterauth", "wrong")).isEqualTo("OK");
-        assertThat(PlayCluster.ask(primary.port(), "CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+        assertThat(OneRequest.tryAsk(replica.port(), "CONFIG", "SET", "masteruser", "unknown", "masterauth", "wrong")).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(primary.port(), "CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
         Pause.ms(LONG_OUTAGE_MS);
         primary.kill(true);
         Pause.ms(MINUTE_MS / 2);
@@ -358,7 +359,7 @@ class AvailabilityTest {
     void aNewPrimaryDiesBeforeItsReplicasHaveConnected() throws IOException {
         form(2);
         replica.host().dropHandshakes(true);
-        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(replica.port(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
         await().until(() -> !primary.view().isMine(0));
         replica.kill(true);
         replica.host().dropHandshakes(false);
@@ -397,7 +398,7 @@ class AvailabilityTest {
         form(2, LoadingReplicaTest.throughAFile("--key-load-delay", "300000", "--repl-backlog-size", "16kb"));
         shard.cutOff(third);
         third.host().resetConnectionsWith(primary.host());
-        assertThat(PlayCluster.ask(primary.port(), "SET", "large", "x".repeat(200_000))).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(primary.port(), "SET", "large", "x".repeat(200_000))).isEqualTo("OK");
         Pause.ms(NODE_TIMEOUT_MS / 10);
         int seen = Simulation.lines().size();
         shard.heal();

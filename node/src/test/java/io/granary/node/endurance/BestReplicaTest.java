@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -16,9 +17,9 @@ class BestReplicaTest {
     private static final int KEYS = 20;
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode best;
-    private DurableNode other;
+    private JvmNode primary;
+    private JvmNode best;
+    private JvmNode other;
 
     private void start(String... directives) {
         cluster = new DurableCluster(1000, directives);
@@ -50,13 +51,13 @@ class BestReplicaTest {
         assertThat(best.accepts("CONFIG", "SET", "rdb-key-save-delay", "100000")).isTrue();
         int index = Simulation.lines().size();
         LoadingReplicaTest.forceFullSync(primary);
-        DurableCluster.awaitLogged("Finished with success", index);
+        Simulation.awaitLogged("Finished with success", index);
 
         best.kill();
         primary.loseData();
         cluster.startAllBut(List.of());
 
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         assertThat(best.ask("DBSIZE")).isEqualTo(Integer.toString(KEYS));
     }
 

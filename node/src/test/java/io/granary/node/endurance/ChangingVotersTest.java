@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -22,8 +23,8 @@ class ChangingVotersTest {
     private static final int WRITES = 8;
 
     private DurableCluster cluster;
-    private DurableNode r2;
-    private DurableNode p4;
+    private JvmNode r2;
+    private JvmNode p4;
 
     @BeforeEach
     void start() {
@@ -43,29 +44,29 @@ class ChangingVotersTest {
     void aPrimaryGivesAllItsSlotsToAnEmptyOne() {
         moveUntilClaim(cluster.p1, 0, 5460, p4);
 
-        cluster.cutOffMachine(cluster.p1, cluster.p2);
+        cluster.isolate(cluster.p1, cluster.p2);
         requireOneWriter();
     }
 
     @Simulated
     void threeEmptyPrimariesHaveUnconfirmedClaims() {
-        DurableNode p5 = cluster.newMember("P5");
-        DurableNode p6 = cluster.newMember("P6");
+        JvmNode p5 = cluster.newMember("P5");
+        JvmNode p6 = cluster.newMember("P6");
         cluster.awaitCountedReplicas();
         moveUntilClaim(cluster.p1, 0, 0, p4);
-        cluster.cutOff(p4, true);
+        cluster.isolate(p4);
         moveUntilClaim(cluster.p2, 5461, 5461, p5);
-        cluster.cutOff(p5, true);
+        cluster.isolate(p5);
         moveUntilClaim(cluster.p3, 16_383, 16_383, p6);
 
-        cluster.cutOffMachine(cluster.p1, cluster.p2);
-        cluster.connect(List.of(cluster.p3, r2, p4, p5, p6));
+        cluster.isolate(cluster.p1, cluster.p2);
+        cluster.heal(List.of(cluster.p3, r2, p4, p5, p6));
         requireOneWriter();
     }
 
     @Simulated
     void twoPrimariesHaveGivenTheirLastSlotsAwayAndDoNotKnowIt() {
-        DurableNode p5 = cluster.newMember("P5");
+        JvmNode p5 = cluster.newMember("P5");
         moveUntilClaim(cluster.p1, 0, 0, p4);
         moveUntilClaim(cluster.p3, 16_383, 16_383, p5);
         cluster.awaitCountedReplicas();
@@ -74,50 +75,50 @@ class ChangingVotersTest {
         List.of(cluster.p3, r2).forEach(node -> node.host().cutTowards(p4.host()));
         moveUntilClaim(p5, 16_383, 16_383, cluster.p3);
 
-        cluster.cutOffMachine(cluster.p2, p4, p5);
+        cluster.isolate(cluster.p2, p4, p5);
         // P3 tells P2 of the first move, so neither side may have a majority
         requireNoLostWrite();
     }
 
     @Simulated
     void aPrimaryMissesTwoCompleteMoves() {
-        DurableNode p5 = cluster.newMember("P5");
+        JvmNode p5 = cluster.newMember("P5");
         cluster.awaitCountedReplicas();
-        cluster.cutOff(cluster.p2, true);
+        cluster.isolate(cluster.p2);
         moveUntilClaim(cluster.p1, 0, 0, p4);
         cluster.await("P4 is sure", () -> p4.view().handOvers().none());
         moveUntilClaim(cluster.p3, 16_383, 16_383, p5);
         cluster.await("P5 is sure", () -> p5.view().handOvers().none());
 
-        cluster.cutOffMachine(cluster.p1, cluster.p2);
-        cluster.connect(List.of(cluster.p1, cluster.p2));
+        cluster.isolate(cluster.p1, cluster.p2);
+        cluster.heal(List.of(cluster.p1, cluster.p2));
         requireOneWriter();
     }
 
     /** No voter confirms the claim of a node that has lost its data. With two voters, its replica needs its vote. */
     @Simulated
     void aTargetThatLosesItsDataDuringItsClaimVotesForItsReplica() {
-        DurableNode r4 = cluster.newReplica("R4", p4);
+        JvmNode r4 = cluster.newReplica("R4", p4);
         moveUntilClaim(cluster.p3, 10_922, 16_383, cluster.p2);
         cluster.awaitCountedReplicas();
         assertThat(cluster.p1.ask("SET", "{b}", "moved")).isEqualTo("OK");
         moveUntilClaim(cluster.p1, 0, 5460, p4);
-        cluster.cutOffMachine(p4, r4);
+        cluster.isolate(p4, r4);
         Pause.ms(100);
 
         p4.loseData();
-        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        cluster.heal();
         p4.start();
 
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         assertThat(r4.ask("GET", "{b}")).isEqualTo("moved");
     }
 
-    private static void moveUntilClaim(DurableNode source, int first, int last, DurableNode target) {
+    private static void moveUntilClaim(JvmNode source, int first, int last, JvmNode target) {
         int index = Simulation.lines().size();
         assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(first), Integer.toString(last), "NODE",
                 target.id().hex())).isEqualTo("OK");
-        DurableCluster.awaitLogged("Claiming slots", index);
+        Simulation.awaitLogged("Claiming slots", index);
     }
 
     private void requireOneWriter() {
@@ -128,7 +129,7 @@ class ChangingVotersTest {
     private List<String> requireNoLostWrite() {
         List<String> acknowledged = new ArrayList<>();
         for (int i = 0; i < WRITES; i++) {
-            for (DurableNode node : List.of(cluster.p2, r2)) {
+            for (JvmNode node : List.of(cluster.p2, r2)) {
                 String key = "{c}" + node + ":" + i;
                 if (node.accepts("SET", key, "1")) {
                     acknowledged.add(key);
@@ -139,11 +140,11 @@ class ChangingVotersTest {
             }
             Pause.ms(NODE_TIMEOUT_MS / 2);
         }
-        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        cluster.heal();
         cluster.shortenReplicationTimeout();
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
 
-        DurableNode owner = r2.view().myself().isPrimary() ? r2 : cluster.p2;
+        JvmNode owner = r2.view().myself().isPrimary() ? r2 : cluster.p2;
         assertThat(acknowledged).allSatisfy(key -> assertThat(owner.ask("EXISTS", key)).as(key).isEqualTo("1"));
         return acknowledged;
     }

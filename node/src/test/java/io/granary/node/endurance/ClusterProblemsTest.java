@@ -13,6 +13,8 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Problems;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -29,8 +31,8 @@ class ClusterProblemsTest {
     private static final String FIRST_SLOTS = "0-5460";
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode replica;
+    private JvmNode primary;
+    private JvmNode replica;
 
     @BeforeEach
     void start() {
@@ -50,7 +52,7 @@ class ClusterProblemsTest {
 
     @Simulated
     void aSilentReplicaIsNamedBeforeAnyWriteHasFailed() {
-        cluster.cutOff(replica, true);
+        cluster.isolate(replica);
         long cutMs = System.currentTimeMillis();
         Reported quorum = Reported.await(() -> Reported.by(primary.port()), ProblemCode.NO_QUORUM, NO_WRITES);
         assertThat(quorum.nodes()).containsExactly(address(replica));
@@ -63,7 +65,7 @@ class ClusterProblemsTest {
         assertThat(primary.ask("GET", "{b}")).matches("(NOREPLICAS|TRYAGAIN) .*");
         assertThat(awaitProblem(cluster.p2, ProblemCode.NODE_UNREACHABLE, AT_RISK).nodes()).containsExactly(address(replica));
 
-        cluster.cutOff(replica, false);
+        cluster.heal(replica);
         awaitNoProblem();
     }
 
@@ -210,9 +212,9 @@ class ClusterProblemsTest {
         cluster.p2.disk().syncMs(200);
         assertThat(cluster.beginsMoveTo(cluster.p2)).isTrue();
         cluster.await("the source has granted the slot", () -> !primary.view().handOvers().grants().isEmpty());
-        cluster.cutOff(cluster.p2, true);
+        cluster.isolate(cluster.p2);
         assertThat(awaitProblem(primary, ProblemCode.HAND_OVER_OPEN, NO_SERVICE).slots()).isEqualTo(slot);
-        cluster.cutOff(cluster.p2, false);
+        cluster.heal(cluster.p2);
         awaitNoProblem();
     }
 
@@ -239,9 +241,9 @@ class ClusterProblemsTest {
 
     @Simulated
     void aPrimaryThatReturnsFromAPartitionDoubtsItsSlots() {
-        cluster.cutOff(cluster.p2, true);
+        cluster.isolate(cluster.p2);
         awaitProblem(cluster.p2, ProblemCode.NO_MAJORITY, NO_SERVICE);
-        cluster.cutOff(cluster.p2, false);
+        cluster.heal(cluster.p2);
         assertThat(awaitProblem(cluster.p2, ProblemCode.UNCONFIRMED_SLOTS, NO_SERVICE).slots()).isEqualTo("5461-10921");
         awaitNoProblem();
     }
@@ -281,11 +283,11 @@ class ClusterProblemsTest {
     @Simulated
     void aChangeOfTheVotersNamesTheNodeThatItWaitsFor() {
         Thread.startVirtualThread(() -> primary.setsVoters(List.of(primary, cluster.p2, cluster.p3)));
-        DurableCluster.awaitLogged("The voters change to", 0);
-        cluster.cutOff(replica, true);
+        Simulation.awaitLogged("The voters change to", 0);
+        cluster.isolate(replica);
         Pause.ms(10_000);
         assertThat(awaitProblem(primary, ProblemCode.VOTERS_CHANGING, AT_RISK).nodes()).containsExactly(address(replica));
-        cluster.cutOff(replica, false);
+        cluster.heal(replica);
         awaitNoProblem();
     }
 
@@ -293,7 +295,7 @@ class ClusterProblemsTest {
         return primary.ask("SET", "{b}", "value");
     }
 
-    private static Reported awaitProblem(DurableNode node, ProblemCode code, Effect effect) {
+    private static Reported awaitProblem(JvmNode node, ProblemCode code, Effect effect) {
         return Reported.await(() -> Reported.by(node.port()), code, effect);
     }
 
@@ -304,7 +306,7 @@ class ClusterProblemsTest {
                         .as("%s", node).allMatch(each -> each.code().equals(ProblemCode.ONE_COPY.label()) && each.nodes().isEmpty())));
     }
 
-    private static String address(DurableNode node) {
+    private static String address(JvmNode node) {
         return "127.0.0.1:" + node.port();
     }
 }

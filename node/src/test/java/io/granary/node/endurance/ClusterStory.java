@@ -189,7 +189,7 @@ final class ClusterStory {
 
     /** Lets a feature begin or check while the cluster is whole. */
     private void ask(Feature feature, Question question) {
-        try (ClusterClient client = newClient(cluster.members(), () -> false)) {
+        try (ClusterClient client = newClient(cluster.memberPorts(), () -> false)) {
             question.ask(feature, client);
         } catch (IOException | RuntimeException | AssertionError failure) {
             note(described(feature, failure));

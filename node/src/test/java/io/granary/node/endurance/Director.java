@@ -1,14 +1,17 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.node.trial.Machine;
 import io.granary.node.trial.TrialDisk;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 
 /** Takes the steps of a play of a cluster: chooses the moment and the node of each, and carries it out. Each step has its own thread. */
 final class Director {
@@ -40,7 +43,7 @@ final class Director {
         silences = new Silences(cluster);
         moves = new SlotMoves(cluster);
         membership = new Membership(cluster, turns, moves);
-        moments = Simulation.isRunning() ? new Moments(cluster.shards()) : null;
+        moments = Simulation.isRunning() ? new Moments(cluster) : null;
     }
 
     Turns turns() {
@@ -84,8 +87,8 @@ final class Director {
             case FULL_SYNC -> moments.awaitFullSync(cluster::isOver);
         };
         int port = ofMoment.orElseGet(() -> {
-            List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : cluster.shards().ofSlot(cluster.usedSlot(step));
-            List<Integer> choices = shard.isEmpty() ? cluster.members() : shard;
+            List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : cluster.shardOfSlot(cluster.usedSlot(step));
+            List<Integer> choices = shard.isEmpty() ? cluster.memberPorts() : shard;
             return choices.get(step.node() % choices.size());
         });
         return withRoleFor(step.kind(), port);
@@ -93,7 +96,7 @@ final class Director {
 
     /** The node, or another one of its shard if only that one has the role for the step. */
     private int withRoleFor(Step.Kind kind, int port) {
-        List<Integer> shard = cluster.shards().ofNode(port);
+        List<Integer> shard = cluster.shardOfNode(port);
         return shard.isEmpty() ? port : switch (kind) {
             case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, LOST_MACHINE -> shard.getFirst();
             case FAILOVER, FORCED_FAILOVER, LAG -> port == shard.getFirst() ? shard.getLast() : port;
@@ -109,33 +112,50 @@ final class Director {
         switch (step.kind()) {
             case KILL, POWER_LOSS, FULL_DISK, SLOW_DISK -> disturb(port, step.kind());
             case BLACKOUT -> cluster.forAllMembers(each -> restart(each, true));
-            case HANGING_DISK -> hang(cluster.disk(port));
-            case RESET -> cluster.machines().reset(port);
-            case SLOW_LINK -> cluster.machines().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
-            case LOSSY_LINK -> cluster.machines().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
-            case SLOW_THREADS -> cluster.machines().slowThreadsFor(port, random(nodeTimeoutMs));
-            case NO_NEW_CONNECTIONS -> cluster.machines().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
-            case REJECTION -> {
-                // the primary would go on without the replica, whose open order then gives these writes up
-                FailoverOrders.awaitEndOfForced();
-                cluster.machines().rejectFor(port, random(2 * nodeTimeoutMs));
-            }
-            case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
-            case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
+            case HANGING_DISK -> hang(cluster.at(port).disk());
+            case RESET -> cluster.nodes().forEach(other -> host(port).resetConnectionsWith(other.host()));
+            case SLOW_LINK -> setFor(faultMs(nodeTimeoutMs / 2), host(port)::delayMs, (long) random(SLOW_LINK_MS_MAX), 0L);
+            case LOSSY_LINK -> setFor(random(2 * nodeTimeoutMs), host(port)::losePackets, LOST_SHARE, 0.0);
+            case SLOW_THREADS -> setFor(random(nodeTimeoutMs), host(port)::slowThreads, ThreadLocalRandom.current().nextLong(), 0L);
+            case NO_NEW_CONNECTIONS -> setFor(random(2 * nodeTimeoutMs), host(port)::dropHandshakes, true, false);
+            case REJECTION -> reject(host(port));
+            case TURN_OFF -> tryAsk(port, "CONFIG", "SET", "appendonly", "no");
+            case TURN_ON -> tryAsk(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
             case LONG_SILENCE -> silences.untilReplaced(cluster.usedSlot(step), step.silence());
             case SPLIT -> silences.split(() -> Pause.ms(random(2 * nodeTimeoutMs)));
             case LOST_MACHINE -> loseMachine(port);
             case LAG -> lag(port, step.silence());
             case FORCED_FAILOVER -> silences.force(port, step.silence());
-            case REWRITE -> ask(port, "BGREWRITEAOF");
-            case BGSAVE -> ask(port, "BGSAVE");
-            case FAILOVER -> ask(port, "CLUSTER", "FAILOVER");
+            case REWRITE -> tryAsk(port, "BGREWRITEAOF");
+            case BGSAVE -> tryAsk(port, "BGSAVE");
+            case FAILOVER -> tryAsk(port, "CLUSTER", "FAILOVER");
             case VOTERS -> new VoterChanges(cluster).any(port);
             case MOVE_SLOTS -> moves.some(port, cluster.usedSlot(step), false);
             case MOVE_SLOTS_THERE_AND_BACK -> moves.some(port, cluster.usedSlot(step), true);
             default -> throw new IllegalArgumentException(step.kind() + " is no step of a cluster");
         }
+    }
+
+    private Host host(int port) {
+        return cluster.at(port).host();
+    }
+
+    private static <T> void setFor(int ms, Consumer<T> setting, T faulty, T normal) {
+        setting.accept(faulty);
+        Pause.ms(ms);
+        setting.accept(normal);
+    }
+
+    /** A firewall rejects the connections between a node and all others, or about half of them, for a while. */
+    private void reject(Host host) {
+        // the primary would go on without the replica, whose open order then gives these writes up
+        FailoverOrders.awaitEndOfForced();
+        boolean all = random(2) == 0;
+        List<Host> others = cluster.nodes().stream().map(JvmNode::host).filter(_ -> all || random(2) == 0).toList();
+        host.bothWays(Host::rejectTowards, others.stream());
+        Pause.ms(random(2 * nodeTimeoutMs));
+        host.bothWays(Host::admitTowards, others.stream());
     }
 
     private void promoteSoon(int port) {
@@ -161,7 +181,7 @@ final class Director {
      * which has them, may be cut off: from all nodes, or from all but this replica, so that it can answer but not be elected.
      */
     private void lag(int replica, Silence silence) {
-        List<Integer> shard = cluster.shards().ofNode(replica);
+        List<Integer> shard = cluster.shardOfNode(replica);
         if (shard.size() < 2 || shard.getFirst() == replica) {
             return;
         }
@@ -189,11 +209,11 @@ final class Director {
 
     private void disturb(int port, Step.Kind kind) {
         if (cluster.runsLastRelease(port)) {
-            restartReleased(cluster.machines().at(port));
+            restartReleased(cluster.machine(port));
         } else if (kind == Step.Kind.FULL_DISK) {
-            cluster.disk(port).fullFor(faultMs(FAULT_MS));
+            cluster.at(port).disk().fullFor(faultMs(FAULT_MS));
         } else if (kind == Step.Kind.SLOW_DISK) {
-            cluster.disk(port).slowFor(faultMs(FAULT_MS), SLOW_SYNC_MS);
+            cluster.at(port).disk().slowFor(faultMs(FAULT_MS), SLOW_SYNC_MS);
         } else if (course == Course.WITHOUT_FILES) {
             restartInStep(port);
         } else {
@@ -211,7 +231,7 @@ final class Director {
         cluster.restart(port, withoutPower, () -> {
             Pause.ms(faultMs(random(DOWN_MS_MAX)));
             if (withoutPower && Simulation.isRunning()) {
-                cluster.machines().of(cluster.node(port)).host().boot();
+                host(port).boot();
                 Pause.ms(faultMs(random(DOWN_MS_MAX)));
             }
         });

@@ -7,6 +7,7 @@ import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
@@ -43,11 +44,11 @@ class EndOfMoveTest {
                 machine.clock(), disks.computeIfAbsent(port, _ -> new TrialDisk()), networkOf(port), machine.isPublic(), null)));
         source = cluster.node(0);
         target = cluster.node(1);
-        assertThat(PlayCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
         int begun = Simulation.lines().size();
-        assertThat(PlayCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
+        assertThat(OneRequest.tryAsk(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
                 .isEqualTo("OK");
-        awaitLine(begun, "Claiming slots");
+        Simulation.awaitLogged("Claiming slots", begun, LINE_MS);
         deaf = source.port();
     }
 
@@ -61,7 +62,7 @@ class EndOfMoveTest {
         disks.get(source.port()).full(true);
         awaitState("success");
         assertThat(source.view().isMine(3300)).as("the source has not heard the claim").isTrue();
-        assertThat(PlayCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
+        assertThat(OneRequest.tryAsk(target.port(), "GET", "{b}")).isEqualTo("1");
     }
 
     @Simulated
@@ -71,11 +72,11 @@ class EndOfMoveTest {
         target.stop();
         deaf = 0;
         for (EmbeddedNode node : List.of(source, cluster.node(2))) {
-            assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", "cluster-require-full-coverage", "no")).isEqualTo("OK");
-            assertThat(PlayCluster.ask(node.port(), "CLUSTER", "FORGET", id)).isEqualTo("OK");
+            assertThat(OneRequest.tryAsk(node.port(), "CONFIG", "SET", "cluster-require-full-coverage", "no")).isEqualTo("OK");
+            assertThat(OneRequest.tryAsk(node.port(), "CLUSTER", "FORGET", id)).isEqualTo("OK");
         }
         awaitState("failed");
-        assertThat(PlayCluster.ask(source.port(), "INCR", "{b}")).isEqualTo("2");
+        assertThat(OneRequest.tryAsk(source.port(), "INCR", "{b}")).isEqualTo("2");
     }
 
     private void awaitState(String state) {
@@ -109,12 +110,5 @@ class EndOfMoveTest {
 
     private static int remotePort(ChannelHandlerContext context) {
         return context.channel().remoteAddress() instanceof InetSocketAddress peer ? peer.getPort() : 0;
-    }
-
-    private static void awaitLine(int from, String text) {
-        int index = from;
-        do {
-            assertThat(Simulation.awaitLine(index, LINE_MS)).as("a node logs '%s'", text).isTrue();
-        } while (!Simulation.lines().get(index++).text().contains(text));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.Set;
@@ -24,10 +25,10 @@ class FailoverWithMinReplicasTest {
     @Tag("system")
     void aPlannedFailoverRefusesNoWrite() {
         try (DurableCluster cluster = new DurableCluster(3000, "--min-replicas-to-write", "1", "--appendonly", "no")) {
-            List<DurableNode> shard = List.of(cluster.newReplica("R1", cluster.p1), cluster.p1);
+            List<JvmNode> shard = List.of(cluster.newReplica("R1", cluster.p1), cluster.p1);
             for (int i = 0; i < FAILOVERS; i++) {
                 cluster.awaitCountedReplicas();
-                DurableNode successor = shard.get(i % 2);
+                JvmNode successor = shard.get(i % 2);
                 List<CompletableFuture<Void>> writers = shard.stream().flatMap(node -> Stream.of(
                         write(node, "SET", "{b}", "1"), write(node, "EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "{b}"))).toList();
                 assertThat(successor.accepts("CLUSTER", "FAILOVER")).isTrue();
@@ -41,7 +42,7 @@ class FailoverWithMinReplicasTest {
     @Simulated
     void writesAreRefusedIfNoReplicaConnects() {
         try (DurableCluster cluster = new DurableCluster(3000, "--min-replicas-to-write", "1")) {
-            DurableNode replica = cluster.newReplica("R1", cluster.p1);
+            JvmNode replica = cluster.newReplica("R1", cluster.p1);
             cluster.awaitCountedReplicas();
             cluster.p1.kill();
             cluster.await("the replica takes over", () -> replica.view().isMine(DurableCluster.SLOT));
@@ -49,7 +50,7 @@ class FailoverWithMinReplicasTest {
         }
     }
 
-    private CompletableFuture<Void> write(DurableNode node, String... request) {
+    private CompletableFuture<Void> write(JvmNode node, String... request) {
         return CompletableFuture.runAsync(() -> {
             try (Connection client = Connection.raw(node.port())) {
                 for (int i = 0; i < WRITES; i++) {

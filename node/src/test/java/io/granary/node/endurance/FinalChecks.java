@@ -1,10 +1,9 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
-import io.granary.node.trial.EmbeddedMachine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,21 +24,21 @@ record FinalChecks(PlayCluster cluster) {
     String findOpenSlots() {
         boolean open = cluster.conditions().course() != Course.WITH_LAST_RELEASE
                 && cluster.runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
-        return open ? "a node has an open slot" + cluster.health().views() : null;
+        return open ? "a node has an open slot" + cluster.describe() : null;
     }
 
     String awaitEndOfMoves() {
-        return new SlotMoves(cluster).awaitEnd() ? null : "a slot move does not end" + cluster.health().views();
+        return new SlotMoves(cluster).awaitEnd() ? null : "a slot move does not end" + cluster.describe();
     }
 
     /** Each replica has the data of its primary. */
     String compareReplicas() {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PlayCluster.WAIT_SECONDS);
-        for (int replica : cluster.members()) {
+        for (int replica : cluster.memberPorts()) {
             for (int attempt = 0; !equalsItsPrimary(replica); attempt++) {
                 if (System.nanoTime() - deadline > 0) {
                     return "replica " + replica + " has other data than its primary; "
-                            + Content.difference(replica, primaryOf(replica)) + cluster.health().views();
+                            + Content.difference(replica, primaryOf(replica)) + cluster.describe();
                 }
                 Pause.afterAttempt(attempt);
             }
@@ -54,12 +53,12 @@ record FinalChecks(PlayCluster cluster) {
 
     /** A digest also covers the keys that a node hides. */
     private static long visibleKeys(int port) {
-        return Health.numbers(ask(port, "INFO", "keyspace"), ":keys=").sum();
+        return Health.numbers(tryAsk(port, "INFO", "keyspace"), ":keys=").sum();
     }
 
     /** The node itself if it follows none. */
     private static int primaryOf(int port) {
-        return (int) Health.numbers(ask(port, "INFO", "replication"), "master_port:").findFirst().orElse(port);
+        return (int) Health.numbers(tryAsk(port, "INFO", "replication"), "master_port:").findFirst().orElse(port);
     }
 
     /** All nodes lose their power when their files are complete. Afterwards, the cluster has the same data. */
@@ -76,7 +75,7 @@ record FinalChecks(PlayCluster cluster) {
             Pause.ms(SYNCED_MS);
         }
         Simulation.note("all nodes restart from their files");
-        cluster.forAllMembers(port -> cluster.end(port, true));
+        cluster.forAllMembers(port -> cluster.at(port).kill(true));
         cluster.forAllMembers(cluster::start);
         String problem = cluster.repair();
         if (problem != null) {
@@ -88,21 +87,21 @@ record FinalChecks(PlayCluster cluster) {
 
     /** The node refuses this while it writes another snapshot. */
     private static void save(int port) {
-        for (int attempt = 0; !ask(port, "SAVE").equals("OK"); attempt++) {
+        for (int attempt = 0; !tryAsk(port, "SAVE").equals("OK"); attempt++) {
             Pause.afterAttempt(attempt);
         }
     }
 
     /** In an order that a failover does not change. */
     private List<Content> contentOfPrimaries() {
-        return cluster.members().stream().filter(port -> primaryOf(port) == port).map(Content::of).sorted(Content.BY_DIGEST).toList();
+        return cluster.memberPorts().stream().filter(port -> primaryOf(port) == port).map(Content::of).sorted(Content.BY_DIGEST).toList();
     }
 
     /** Ends all nodes. Each process of the play has released all its buffers. */
     String findLeakedBuffers() {
         for (int port : cluster.ports()) {
-            cluster.end(port, false);
-            long bytes = ((EmbeddedMachine) cluster.machines().at(port)).leakedBytes();
+            cluster.at(port).kill(false);
+            long bytes = cluster.at(port).leakedBytes();
             if (bytes != 0) {
                 return "node " + port + " has not released " + bytes + " bytes of buffers";
             }
@@ -112,7 +111,7 @@ record FinalChecks(PlayCluster cluster) {
 
     /** The first internal fault that a node has logged: a message with a stack trace, or a replica's error in the stream of its primary. */
     String loggedFault() throws IOException {
-        try (Stream<Path> folders = Files.list(cluster.directory())) {
+        try (Stream<Path> folders = Files.list(cluster.embedded().directory())) {
             for (Path folder : folders.sorted().toList()) {
                 List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
                 for (int i = 2; i < lines.size(); i++) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -27,9 +29,9 @@ class FirstBaseShutdownTest {
         cluster.close();
     }
 
-    private DurableNode replicaAfterItsFullSync() {
-        DurableNode replica = cluster.newReplica("R1", cluster.p1);
-        DurableCluster.awaitLogged("Finished with success", 0);
+    private JvmNode replicaAfterItsFullSync() {
+        JvmNode replica = cluster.newReplica("R1", cluster.p1);
+        Simulation.awaitLogged("Finished with success", 0);
         return replica;
     }
 
@@ -49,13 +51,13 @@ class FirstBaseShutdownTest {
 
         cluster.p1.terminate();
 
-        DurableCluster.awaitLogged("The shutdown waits for it", 0);
+        Simulation.awaitLogged("The shutdown waits for it", 0);
         requireKeysAfterRestart();
     }
 
     @Simulated
     void aNodeStaysUpIfItCannotWriteTheFile() {
-        DurableNode replica = replicaAfterItsFullSync();
+        JvmNode replica = replicaAfterItsFullSync();
         replica.disk().full(true);
 
         assertThatThrownBy(replica::terminate).hasMessageContaining("refuses to shut down");
@@ -73,7 +75,7 @@ class FirstBaseShutdownTest {
 
     private void requireKeysAfterRestart() {
         cluster.startAllBut(List.of());
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         assertThat(cluster.p1.ask("DBSIZE")).isEqualTo("2");
     }
 }

@@ -6,12 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.MessageType;
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Machines;
-import io.granary.node.trial.Shards;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,10 +28,9 @@ class HandedOverKeysTest {
     /** Longer than a node waits before it saves slots that have arrived. */
     private static final int SAVE_MS = 10_000;
 
-    private final Machines machines = new Machines();
-    private EmbeddedCluster cluster;
-    private EmbeddedNode source;
-    private EmbeddedNode target;
+    private JvmCluster cluster;
+    private JvmNode source;
+    private JvmNode target;
 
     @AfterEach
     void stop() {
@@ -43,7 +40,7 @@ class HandedOverKeysTest {
     @Simulated
     void aSourceThatStartsFromAnOldSnapshotDeletesTheKeysAgain() throws IOException {
         start(0);
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
         move(source, target);
         for (int restarts = 0; restarts < 2; restarts++) {
             Pause.ms(SETTLE_MS);
@@ -55,7 +52,7 @@ class HandedOverKeysTest {
     @Simulated
     void aSourceThatNeverSyncsItsFileDeletesTheKeysAgain() throws IOException {
         start(0, "--appendonly", "yes", "--appendfsync", "no");
-        ask(source, "BGREWRITEAOF");
+        source.ask("BGREWRITEAOF");
         Pause.ms(1000);
         move(source, target);
         Pause.ms(100);
@@ -67,13 +64,13 @@ class HandedOverKeysTest {
     @Simulated
     void aSourceKeepsTheSnapshotWhoseKeysItDeletes() throws IOException {
         start(0);
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
         byte[] snapshot = Files.readAllBytes(file(source, "dump.rdb"));
         move(source, target);
         restart(target);
         restart(source);
         assertThatKeysAreGone(source);
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
         restart(source);
 
         assertThat(file(source, "dump.rdb.moved")).hasBinaryContent(snapshot);
@@ -83,20 +80,20 @@ class HandedOverKeysTest {
     @Simulated
     void theShardOfTheTargetSavesOnceAfterSeveralMoves() throws IOException {
         start(1, "--save", "3600 1");
-        EmbeddedNode replica = node(16000, 1);
+        JvmNode replica = node(16000, 1);
         // a replica also saves after its full sync
         await().until(() -> Files.exists(file(replica, "dump.rdb")));
-        assertThat(ask(replica, "CONFIG", "RESETSTAT")).isEqualTo("OK");
+        assertThat(replica.ask("CONFIG", "RESETSTAT")).isEqualTo("OK");
         move(source, target);
         move(target, source);
         move(source, target);
         Pause.ms(SAVE_MS);
-        for (EmbeddedNode node : List.of(replica, target)) {
-            assertThat(ask(node, "INFO", "persistence")).containsPattern("rdb_saves:1\\b");
+        for (JvmNode node : List.of(replica, target)) {
+            assertThat(node.ask("INFO", "persistence")).containsPattern("rdb_saves:1\\b");
         }
-        machines.of(replica).kill(true);
+        replica.kill(true);
         restart(target);
-        assertThat(ask(target, "DBSIZE")).isEqualTo("1");
+        assertThat(target.ask("DBSIZE")).isEqualTo("1");
     }
 
     @Simulated
@@ -111,27 +108,27 @@ class HandedOverKeysTest {
     @Simulated
     void aPromotedReplicaKeepsKeysThatHaveComeBackOneByOne() throws IOException {
         start(1, "--enable-debug-command", "yes");
-        EmbeddedNode replica = node(3300, 1);
-        await().until(() -> ask(replica, "DBSIZE").equals("2"));
-        assertThat(ask(replica, "SAVE")).isEqualTo("OK");
+        JvmNode replica = node(3300, 1);
+        await().until(() -> replica.ask("DBSIZE").equals("2"));
+        assertThat(replica.ask("SAVE")).isEqualTo("OK");
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.of(replica).kill(true);
+        replica.kill(true);
         bringKeyBack();
-        assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
-        machines.of(replica).start();
+        assertThat(source.ask("DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        replica.start();
         assertThatKeyStaysAfterPromotion(replica);
     }
 
     @Simulated
     void aReplicaThatWasPausedKeepsKeysThatHaveComeBackInAFullSync() {
-        EmbeddedNode replica = startWithReplica();
+        JvmNode replica = startWithReplica();
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.of(replica).pauseWhile(() -> {
-            ask(source, "CLIENT", "KILL", "TYPE", "replica");
+        replica.pauseWhile(() -> {
+            source.ask("CLIENT", "KILL", "TYPE", "replica");
             bringKeyBack();
-            assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+            assertThat(source.ask("DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
         });
         assertThatKeyStaysAfterPromotion(replica);
     }
@@ -147,30 +144,30 @@ class HandedOverKeysTest {
     }
 
     private void bringKeyBackBeforeReplicaHearsOfMove(boolean fullSync) {
-        EmbeddedNode replica = startWithReplica();
-        cluster.nodes().forEach(node -> machines.cutOneWay(node.port(), replica.port()));
+        JvmNode replica = startWithReplica();
+        cluster.nodes().forEach(node -> cluster.cutOneWay(node.port(), replica.port()));
         // the source answers each ping with the new owner
-        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", Integer.toString(MessageType.UPDATE.code()))).isEqualTo("OK");
+        assertThat(replica.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", Integer.toString(MessageType.UPDATE.code()))).isEqualTo("OK");
         move(source, target);
-        ask(source, "CLIENT", "KILL", "TYPE", "replica");
+        source.ask("CLIENT", "KILL", "TYPE", "replica");
         bringKeyBack();
         if (fullSync) {
-            assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+            assertThat(source.ask("DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
         }
-        machines.heal(source.port(), replica.port());
+        cluster.heal(source.port(), replica.port());
         Pause.ms(SETTLE_MS);
         assertThat(replica.view().isOfMyShard(3300)).isTrue();
-        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
-        cluster.nodes().forEach(node -> machines.heal(node.port(), replica.port()));
+        assertThat(replica.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
+        cluster.heal(replica);
         assertThatKeyStaysAfterPromotion(replica);
     }
 
     @Simulated
     void aReplicaThatWasNotConnectedLearnsOfAnOpenSlot() {
-        EmbeddedNode replica = startWithReplica();
+        JvmNode replica = startWithReplica();
         move(source, target);
-        machines.of(replica).pauseWhile(() -> {
-            ask(source, "CLIENT", "KILL", "TYPE", "replica");
+        replica.pauseWhile(() -> {
+            source.ask("CLIENT", "KILL", "TYPE", "replica");
             bringKeyBack();
         });
         assertThatKeyStaysAfterPromotion(replica);
@@ -179,14 +176,14 @@ class HandedOverKeysTest {
 
     @Simulated
     void aReplicaThatHasRestartedWithoutTheDeletionsDeletesTheKeysAsAPrimary() throws IOException {
-        EmbeddedNode replica = startWithReplica();
-        assertThat(ask(replica, "SAVE")).isEqualTo("OK");
+        JvmNode replica = startWithReplica();
+        assertThat(replica.ask("SAVE")).isEqualTo("OK");
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.of(source).kill(true);
+        source.kill(true);
         restart(replica);
-        await().until(() -> ask(replica, "DBSIZE").equals("2"));
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().until(() -> replica.ask("DBSIZE").equals("2"));
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
         assertThatKeysAreGone(replica);
         restart(replica);
         Pause.ms(SETTLE_MS);
@@ -196,45 +193,45 @@ class HandedOverKeysTest {
     /** The replica hears of the new owner, but the deletions do not reach it. */
     @Simulated
     void aPromotedReplicaDeletesWhatItsPrimaryHasLeft() {
-        EmbeddedNode replica = startWithReplica();
-        machines.cutOneWay(source.port(), replica.port());
+        JvmNode replica = startWithReplica();
+        cluster.cutOneWay(source.port(), replica.port());
         move(source, target);
-        machines.of(source).kill(true);
+        source.kill(true);
         await().until(() -> !replica.view().isOfMyShard(3300));
-        assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
+        assertThat(replica.ask("DBSIZE")).isEqualTo("2");
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
         assertThatKeysAreGone(replica);
     }
 
     /** Only the snapshot tells the replica that the keys are there because its primary owned the slot. */
     @Simulated
     void aPromotedReplicaDeletesWhatHasMovedRightAfterItsFullSync() {
-        EmbeddedNode replica = startWithReplica();
-        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-2")).isEqualTo("OK");
-        assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
-        ask(source, "CLIENT", "KILL", "TYPE", "replica");
-        assertThat(ask(source, "SET", "{06S}stays", "2")).isEqualTo("OK");
-        await().until(() -> ask(replica, "DEBUG", "DIGEST").equals(ask(source, "DEBUG", "DIGEST")));
-        assertThat(ask(source, "INFO", "stats")).contains("sync_full:2");
-        machines.cutOneWay(source.port(), replica.port());
+        JvmNode replica = startWithReplica();
+        assertThat(replica.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-2")).isEqualTo("OK");
+        assertThat(source.ask("DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        source.ask("CLIENT", "KILL", "TYPE", "replica");
+        assertThat(source.ask("SET", "{06S}stays", "2")).isEqualTo("OK");
+        await().until(() -> replica.ask("DEBUG", "DIGEST").equals(source.ask("DEBUG", "DIGEST")));
+        assertThat(source.ask("INFO", "stats")).contains("sync_full:2");
+        cluster.cutOneWay(source.port(), replica.port());
         move(source, target);
-        machines.of(source).kill(true);
-        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
+        source.kill(true);
+        assertThat(replica.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
         await().until(() -> !replica.view().isOfMyShard(3300));
-        assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
+        assertThat(replica.ask("DBSIZE")).isEqualTo("2");
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
         assertThatKeysAreGone(replica);
     }
 
     @Simulated
     void aSlotThatHasComeBackKeepsItsKeys() throws IOException {
         start(0);
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
         move(source, target);
         move(target, source);
         restart(source);
         Pause.ms(SETTLE_MS);
-        assertThat(ask(source, "GET", "{b}moved")).isEqualTo("1");
+        assertThat(source.ask("GET", "{b}moved")).isEqualTo("1");
     }
 
     /** The operator restores an old backup, so these keys may be the only copy. */
@@ -242,80 +239,75 @@ class HandedOverKeysTest {
     void aSnapshotThatIsCopiedInAfterALaterSaveKeepsItsKeys() throws IOException {
         start(0);
         Path snapshot = file(source, "dump.rdb");
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
         Path backup = Files.copy(snapshot, snapshot.resolveSibling("backup.rdb"));
         move(source, target);
         Pause.ms(100);
-        assertThat(ask(source, "SAVE")).isEqualTo("OK");
-        source.stop();
+        assertThat(source.ask("SAVE")).isEqualTo("OK");
+        source.embedded().stop();
 
         Files.move(backup, snapshot, REPLACE_EXISTING);
-        machines.of(source).start();
+        source.start();
         Pause.ms(SETTLE_MS);
         assertThat(source.view().importing()).containsOnlyKeys(3300);
-        assertThat(ask(source, "DBSIZE")).isEqualTo("2");
+        assertThat(source.ask("DBSIZE")).isEqualTo("2");
     }
 
     private void start(int replicasEach, String... directives) {
         String[] logged = Stream.concat(Stream.of("--logfile", "log"), Stream.of(directives)).toArray(String[]::new);
-        cluster = machines.start(ClusterPlan.of(3, replicasEach, logged));
+        cluster = JvmCluster.start(ClusterPlan.of(3, replicasEach, logged));
         source = node(3300, 0);
         target = node(16000, 0);
-        assertThat(ask(source, "SET", "{b}moved", "1")).isEqualTo("OK");
-        assertThat(ask(source, "SET", "{06S}stays", "1")).isEqualTo("OK");
+        assertThat(source.ask("SET", "{b}moved", "1")).isEqualTo("OK");
+        assertThat(source.ask("SET", "{06S}stays", "1")).isEqualTo("OK");
     }
 
     /** Returns the replica of the source, after it has had the time for a heartbeat. */
-    private EmbeddedNode startWithReplica() {
+    private JvmNode startWithReplica() {
         start(1, "--enable-debug-command", "yes");
-        EmbeddedNode replica = node(3300, 1);
-        await().until(() -> ask(replica, "DBSIZE").equals("2"));
+        JvmNode replica = node(3300, 1);
+        await().until(() -> replica.ask("DBSIZE").equals("2"));
         Pause.ms(SAVE_MS);
         return replica;
     }
 
     private void bringKeyBack() {
-        assertThat(ask(source, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id().hex())).isEqualTo("OK");
-        assertThat(ask(target, "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id().hex())).isEqualTo("OK");
-        assertThat(ask(target, "MIGRATE", "127.0.0.1", Integer.toString(source.port()), "{b}moved", "0", "5000")).isEqualTo("OK");
+        assertThat(source.ask("CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id().hex())).isEqualTo("OK");
+        assertThat(target.ask("CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id().hex())).isEqualTo("OK");
+        assertThat(target.ask("MIGRATE", "127.0.0.1", Integer.toString(source.port()), "{b}moved", "0", "5000")).isEqualTo("OK");
     }
 
-    private void assertThatKeyStaysAfterPromotion(EmbeddedNode replica) {
+    private void assertThatKeyStaysAfterPromotion(JvmNode replica) {
         Pause.ms(SETTLE_MS);
-        await().until(() -> ask(replica, "INFO", "replication").contains("master_link_status:up"));
-        machines.of(source).kill(true);
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().until(() -> replica.ask("INFO", "replication").contains("master_link_status:up"));
+        source.kill(true);
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
         Pause.ms(SETTLE_MS);
         assertThat(replica.view().myself().isPrimary()).isTrue();
-        assertThat(ask(replica, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("1");
+        assertThat(replica.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("1");
     }
 
-    private EmbeddedNode node(int slot, int rank) {
-        int port = new Shards(cluster).ofSlot(slot).get(rank);
-        return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    private JvmNode node(int slot, int rank) {
+        return cluster.at(cluster.shardOfSlot(slot).get(rank));
     }
 
-    private Path file(EmbeddedNode node, String name) {
-        return cluster.directory().resolve(Integer.toString(node.port())).resolve(name);
+    private Path file(JvmNode node, String name) {
+        return node.folder().resolve(name);
     }
 
-    private static String ask(EmbeddedNode node, String... words) {
-        return PlayCluster.ask(node.port(), words);
+    private static void move(JvmNode from, JvmNode to) {
+        await().until(() -> from.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", to.id().hex()).equals("OK"));
+        await().until(() -> from.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT).equals("0"));
     }
 
-    private static void move(EmbeddedNode from, EmbeddedNode to) {
-        await().until(() -> ask(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", to.id().hex()).equals("OK"));
-        await().until(() -> ask(from, "CLUSTER", "COUNTKEYSINSLOT", SLOT).equals("0"));
+    private void restart(JvmNode node) {
+        node.kill(true);
+        node.start();
     }
 
-    private void restart(EmbeddedNode node) {
-        machines.of(node).kill(true);
-        machines.of(node).start();
-    }
-
-    private static void assertThatKeysAreGone(EmbeddedNode node) {
+    private static void assertThatKeysAreGone(JvmNode node) {
         assertThat(node.view().importing()).isEmpty();
-        await().untilAsserted(() -> assertThat(ask(node, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("0"));
-        assertThat(ask(node, "DBSIZE")).isEqualTo("1");
+        await().untilAsserted(() -> assertThat(node.ask("CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("0"));
+        assertThat(node.ask("DBSIZE")).isEqualTo("1");
     }
 }

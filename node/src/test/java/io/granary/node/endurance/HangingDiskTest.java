@@ -6,6 +6,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -17,8 +18,8 @@ class HangingDiskTest {
     private static final int NODE_TIMEOUT_MS = 3000;
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode replica;
+    private JvmNode primary;
+    private JvmNode replica;
     private KeyWriters writers;
 
     private void start(String appendfsync) throws IOException {
@@ -149,7 +150,7 @@ class HangingDiskTest {
         return TimeUnit.NANOSECONDS.toMillis(Simulation.nowNanos() - begunNanos);
     }
 
-    private void goesOnWithout(DurableNode hanging, DurableNode healthy) throws IOException {
+    private void goesOnWithout(JvmNode hanging, JvmNode healthy) throws IOException {
         cluster.await("the shard takes a write", () -> healthy.accepts("SET", "{b}", "1"));
         for (int second = 0; second < 5; second++) {
             Pause.ms(1000);

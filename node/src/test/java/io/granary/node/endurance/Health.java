@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.node.endurance.feature.Pause;
 import java.util.List;
@@ -8,21 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/** What the members of a cluster tell an operator about their state. */
+/** What the members of a cluster tell an operator about their replication. */
 record Health(List<Integer> ports) {
 
     private static final Pattern ONLINE = Pattern.compile("port=(\\d+),state=online,offset=(\\d+)");
-
-    /** Whether all nodes serve, know each other, suspect none, and are in sync with their primaries. */
-    boolean isWhole() {
-        return ports.stream().allMatch(port -> {
-            List<String> nodes = ask(port, "CLUSTER", "NODES").lines().toList();
-            return nodes.size() == ports.size() && nodes.stream().noneMatch(line -> line.contains("fail") || line.contains("handshake"))
-                    && ask(port, "CLUSTER", "INFO").contains("cluster_state:ok")
-                    && ask(port, "INFO", "replication").contains(
-                            nodes.stream().anyMatch(line -> line.contains("myself,slave")) ? "master_link_status:up" : "role:master");
-        });
-    }
 
     /**
      * Whether both ends of each link of replication say that it is up. Each replica then has what its primary had a moment ago. With a
@@ -39,13 +28,13 @@ record Health(List<Integer> ports) {
 
     /** Whether the node has {@code cluster-write-quorum zones}. */
     static boolean needsZones(int port) {
-        return ask(port, "INFO", "promise").contains("write_quorum:zones");
+        return tryAsk(port, "INFO", "promise").contains("write_quorum:zones");
     }
 
     private boolean isInStep(boolean allCount) {
         long unclaimedReplicas = 0;
         for (int port : ports) {
-            String replication = ask(port, "INFO", "replication");
+            String replication = tryAsk(port, "INFO", "replication");
             long online = offsetsOfReplicas(replication).count();
             if (replication.contains("master_link_status:up")) {
                 unclaimedReplicas++;
@@ -62,12 +51,12 @@ record Health(List<Integer> ports) {
 
     /** Whether each node is a replica in sync, or a primary that counts a replica for its quorum. */
     boolean isReplicated() {
-        return ports.stream().map(port -> ask(port, "INFO", "replication"))
+        return ports.stream().map(port -> tryAsk(port, "INFO", "replication"))
                 .allMatch(text -> text.contains("master_link_status:up") || numbers(text, "write_quorum_replicas:").anyMatch(n -> n > 0));
     }
 
     private boolean replicasReach(int port, long offset) {
-        return Pause.until(() -> offsetsOfReplicas(ask(port, "INFO", "replication")).allMatch(reached -> reached >= offset),
+        return Pause.until(() -> offsetsOfReplicas(tryAsk(port, "INFO", "replication")).allMatch(reached -> reached >= offset),
                 TimeUnit.SECONDS.toMillis(PlayCluster.WAIT_SECONDS), Pause::afterAttempt);
     }
 
@@ -80,14 +69,5 @@ record Health(List<Integer> ports) {
     /** The numbers that follow a label in a text. */
     static LongStream numbers(String text, String label) {
         return Pattern.compile(label + "(\\d+)").matcher(text).results().mapToLong(match -> Long.parseLong(match.group(1)));
-    }
-
-    /** How each node sees the cluster. */
-    String views() {
-        StringBuilder views = new StringBuilder();
-        for (int port : ports) {
-            views.append('\n').append(port).append(":\n").append(ask(port, "CLUSTER", "NODES")).append(ask(port, "INFO", "replication"));
-        }
-        return views.toString();
     }
 }

@@ -6,6 +6,7 @@ import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Features;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -54,6 +55,6 @@ final class HistoryClients {
 
     /** The clients take only the ports from this, and have connections of their own. */
     private ClusterClient members() {
-        return new ClusterClient(cluster.running().stream().map(DurableNode::port).toList(), new HashSet<>(), 0, () -> true);
+        return new ClusterClient(cluster.running().stream().map(JvmNode::port).toList(), new HashSet<>(), 0, () -> true);
     }
 }

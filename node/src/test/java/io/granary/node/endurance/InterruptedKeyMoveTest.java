@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -21,9 +22,9 @@ class InterruptedKeyMoveTest {
     private static final int LONG_MS = 12_000;
 
     private DurableCluster cluster;
-    private DurableNode p1;
-    private DurableNode r1;
-    private DurableNode p2;
+    private JvmNode p1;
+    private JvmNode r1;
+    private JvmNode p2;
     private KeyWriters writers;
     private KeyByKeyMove move;
 
@@ -100,12 +101,12 @@ class InterruptedKeyMoveTest {
     @Tag("system")
     void aReplacedSourceDoesNotConfirmThatTheSlotIsOpen() throws IOException {
         start();
-        cluster.cutOff(p1, true);
+        cluster.isolate(p1);
         cluster.await("R1 is elected", () -> r1.view().myself().isPrimary());
 
         assertThat(KeyByKeyMove.sets(p1, "MIGRATING", p2)).isFalse();
 
-        cluster.cutOff(p1, false);
+        cluster.heal(p1);
         cluster.await("P1 follows R1", () -> !p1.view().myself().isPrimary());
         finish();
     }
@@ -131,7 +132,7 @@ class InterruptedKeyMoveTest {
     @Tag("system")
     void aTargetThatWaitsForItsReplicaClaimsNothing() throws IOException {
         start();
-        DurableNode r2 = cluster.newReplica("R2", p2);
+        JvmNode r2 = cluster.newReplica("R2", p2);
         cluster.awaitCountedReplicas();
         assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
         DurableCluster.fail(List.of(p2, r2), true);
@@ -148,17 +149,17 @@ class InterruptedKeyMoveTest {
     @Tag("system")
     void aReplacedTargetGetsNoNewEpoch() throws IOException {
         start();
-        DurableNode r2 = cluster.newReplica("R2", p2);
+        JvmNode r2 = cluster.newReplica("R2", p2);
         cluster.awaitCountedReplicas();
         handOverTo(r1);
         assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
         long epoch = p2.view().myself().configEpoch();
-        cluster.cutOff(p2, true);
+        cluster.isolate(p2);
         cluster.await("R2 is elected", () -> r2.view().myself().isPrimary());
 
         assertThat(KeyByKeyMove.sets(p2, "NODE", p2)).isFalse();
         assertThat(p2.view().myself().configEpoch()).isEqualTo(epoch);
-        cluster.cutOff(p2, false);
+        cluster.heal(p2);
         cluster.await("P2 follows R2", () -> !p2.view().myself().isPrimary());
         finish();
     }
@@ -168,7 +169,7 @@ class InterruptedKeyMoveTest {
     @Tag("system")
     void aSourceKeepsTheKeysOfItsLastSlotIfTheTargetClaimsTooEarly() throws IOException {
         start();
-        DurableNode source = cluster.newMember("N");
+        JvmNode source = cluster.newMember("N");
         cluster.await("N has a slot", () -> cluster.movesTo(source));
         move = new KeyByKeyMove(cluster, source, p2);
         assertThat(move.opens() && move.moves(SOME) && KeyByKeyMove.sets(p2, "NODE", p2)).isTrue();
@@ -197,7 +198,7 @@ class InterruptedKeyMoveTest {
     @Simulated
     @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorHasLeftTheShard() throws IOException {
-        DurableNode source = interruptMoveOfLastSlot(true);
+        JvmNode source = interruptMoveOfLastSlot(true);
         finishAtSuccessor();
         source.start();
         awaitDemotionOf(source);
@@ -206,7 +207,7 @@ class InterruptedKeyMoveTest {
     @Simulated
     @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItHearsItsSuccessorOnlyAfterASecondStart() throws IOException {
-        DurableNode source = interruptMoveOfLastSlot(true);
+        JvmNode source = interruptMoveOfLastSlot(true);
         DurableCluster.fail(List.of(finishAtSuccessor()), false);
         source.start();
         cluster.await("N has lost the slot", () -> !source.view().isMine(SLOT));
@@ -221,8 +222,8 @@ class InterruptedKeyMoveTest {
     @Simulated
     @Tag("system")
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorWasRemoved() throws IOException {
-        DurableNode source = interruptMoveOfLastSlot(true);
-        DurableNode successor = finishAtSuccessor();
+        JvmNode source = interruptMoveOfLastSlot(true);
+        JvmNode successor = finishAtSuccessor();
         DurableCluster.fail(List.of(successor), false);
         assertThat(cluster.forgets(successor)).isTrue();
         source.start();
@@ -238,12 +239,12 @@ class InterruptedKeyMoveTest {
     @Simulated
     @Tag("system")
     void aSourceKeepsItsKeysIfItsReplicaHasLeftWithoutAnElection() throws IOException {
-        DurableNode source = interruptMoveOfLastSlot(false);
+        JvmNode source = interruptMoveOfLastSlot(false);
         assertThat(cluster.follows(cluster.nodes().getLast(), cluster.p3)).isTrue();
         assertThatAnEarlyClaimLeavesTheKeysOf(source);
     }
 
-    private void assertThatAnEarlyClaimLeavesTheKeysOf(DurableNode source) {
+    private void assertThatAnEarlyClaimLeavesTheKeysOf(JvmNode source) {
         cluster.await("P2 claims the slot", () -> KeyByKeyMove.sets(p2, "NODE", p2));
         source.start();
         Pause.ms(LONG_MS);
@@ -252,8 +253,8 @@ class InterruptedKeyMoveTest {
     }
 
     /** Returns the successor RN, which has joined the shard of P2. */
-    private DurableNode finishAtSuccessor() {
-        DurableNode successor = cluster.nodes().getLast();
+    private JvmNode finishAtSuccessor() {
+        JvmNode successor = cluster.nodes().getLast();
         cluster.await("RN is elected", () -> successor.view().isMine(SLOT));
         move = new KeyByKeyMove(cluster, successor, p2);
         cluster.await("the move ends", () -> !successor.view().myself().isPrimary() || move.ends());
@@ -261,17 +262,17 @@ class InterruptedKeyMoveTest {
         return successor;
     }
 
-    private void awaitDemotionOf(DurableNode source) throws IOException {
+    private void awaitDemotionOf(JvmNode source) throws IOException {
         cluster.await("N follows P2", () -> !source.view().myself().isPrimary());
         writers.checkWholeCluster();
     }
 
     /** Returns the source N, which is down. Its replica RN is the newest node. */
-    private DurableNode interruptMoveOfLastSlot(boolean failover) throws IOException {
+    private JvmNode interruptMoveOfLastSlot(boolean failover) throws IOException {
         start();
-        DurableNode source = cluster.newMember("N");
+        JvmNode source = cluster.newMember("N");
         cluster.await("N has a slot", () -> cluster.movesTo(source));
-        DurableNode replica = cluster.newReplica("RN", source);
+        JvmNode replica = cluster.newReplica("RN", source);
         cluster.awaitCountedReplicas();
         assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", failover ? "no" : "yes")).isTrue();
         move = new KeyByKeyMove(cluster, source, p2);
@@ -283,7 +284,7 @@ class InterruptedKeyMoveTest {
     @Simulated
     void aTargetWithoutSlotsThatLosesItsDataIsReplaced() throws IOException {
         start();
-        DurableNode target = cluster.newMember("N");
+        JvmNode target = cluster.newMember("N");
         cluster.newReplica("RN", target);
         cluster.awaitCountedReplicas();
         move = new KeyByKeyMove(cluster, p1, target);
@@ -293,7 +294,7 @@ class InterruptedKeyMoveTest {
         finish();
     }
 
-    private void handOverTo(DurableNode replica) {
+    private void handOverTo(JvmNode replica) {
         cluster.await(replica + " is in sync", () -> !replica.view().myself().isPrimary() && replica.isInSync());
         Pause.ms(Sweep.NODE_TIMEOUT_MS);
         assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();

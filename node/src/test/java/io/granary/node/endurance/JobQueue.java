@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.kit.WriteHistory;
 import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
@@ -123,7 +124,7 @@ final class JobQueue {
     int finish() {
         producing = false;
         rushedRuns.set(2 * BACKLOG);
-        cluster.await("the queues are empty", () -> PlayCluster.ask(port.getAsInt(), "EXISTS", "busy", "idle").equals("0"));
+        cluster.await("the queues are empty", () -> OneRequest.tryAsk(port.getAsInt(), "EXISTS", "busy", "idle").equals("0"));
         rushedRuns.set(0);
         Pause.ms(2 * CALM_JOB_MS);
         over = true;

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,7 +27,7 @@ class JobQueueTest {
     /** The latency of the nodes, so that replies are pending at any moment. */
     private static final int DELAY_MS = 2;
 
-    private final Map<DurableNode, Integer> ports = new LinkedHashMap<>();
+    private final Map<JvmNode, Integer> ports = new LinkedHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private DurableCluster cluster;
     private JobQueue queue;
@@ -35,7 +37,7 @@ class JobQueueTest {
         cluster.nodes().forEach(this::openPorts);
     }
 
-    private void openPorts(DurableNode node) {
+    private void openPorts(JvmNode node) {
         String port = ports.computeIfAbsent(node, _ -> NodePorts.next()).toString();
         assertThat(node.ask("CONFIG", "SET", "standalone-port", port, "sentinel-port", Integer.toString(NodePorts.next()))).isEqualTo("OK");
         node.host().delayMs(DELAY_MS);
@@ -53,12 +55,12 @@ class JobQueueTest {
     }
 
     /** The node that a Sentinel names. */
-    private DurableNode primary() {
+    private JvmNode primary() {
         return cluster.running().stream().filter(node -> node.view().isMine(0))
                 .max(Comparator.comparingLong(node -> node.view().myself().configEpoch())).orElse(cluster.p1);
     }
 
-    private List<DurableNode> replicas() {
+    private List<JvmNode> replicas() {
         return cluster.nodes().stream().filter(node -> node != primary()).toList();
     }
 
@@ -68,8 +70,8 @@ class JobQueueTest {
     }
 
     /** The first node is the primary. One of the others is its successor when its turn comes. */
-    private void atEachNode(Consumer<DurableNode> event) {
-        for (DurableNode node : cluster.nodes()) {
+    private void atEachNode(Consumer<JvmNode> event) {
+        for (JvmNode node : cluster.nodes()) {
             queue.rush();
             event.accept(node);
             cluster.awaitCountedReplicas();
@@ -77,14 +79,14 @@ class JobQueueTest {
         }
     }
 
-    private void restart(DurableNode node) {
+    private void restart(JvmNode node) {
         cluster.awaitAbsenceOf(List.of(node));
         node.start();
         openPorts(node);
     }
 
     private void failOver() {
-        DurableNode successor = replicas().getFirst();
+        JvmNode successor = replicas().getFirst();
         assertThat(successor.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
         cluster.await(successor + " takes over", () -> primary() == successor);
     }
@@ -104,7 +106,7 @@ class JobQueueTest {
         startWithDirectClients();
         atEachNode(node -> node.pauseWhile(() -> Pause.ms(OUTAGE_MS)));
         queue.rush();
-        List<DurableNode> both = replicas();
+        List<JvmNode> both = replicas();
         both.getFirst().pauseWhile(() -> both.getLast().pauseWhile(() -> Pause.ms(OUTAGE_MS)));
         queue.finish();
     }
@@ -113,9 +115,9 @@ class JobQueueTest {
     void noPartitionLosesAJob() {
         startWithDirectClients();
         atEachNode(node -> {
-            cluster.cutOff(node, true);
+            cluster.isolate(node);
             Pause.ms(OUTAGE_MS);
-            cluster.cutOff(node, false);
+            cluster.heal(node);
         });
         queue.finish();
     }
@@ -156,7 +158,7 @@ class JobQueueTest {
                 cluster.await("a replica takes over", () -> primary() != cluster.p1);
             });
             assertThat(worker.rest()).isEmpty();
-            assertThat(PlayCluster.ask(ports.get(primary()), "LLEN", "jobs")).isEqualTo("1");
+            assertThat(OneRequest.tryAsk(ports.get(primary()), "LLEN", "jobs")).isEqualTo("1");
         }
     }
 
@@ -181,8 +183,8 @@ class JobQueueTest {
     @Simulated
     void aSlotMigrationDeliversAllReplies() {
         startWithClientsAtEachNode();
-        DurableNode other = cluster.newMember("P2");
-        DurableNode lagging = cluster.newReplica("R3", other);
+        JvmNode other = cluster.newMember("P2");
+        JvmNode lagging = cluster.newReplica("R3", other);
         cluster.awaitCountedReplicas();
         migrate(cluster.p1, other);
         lagging.host().delayMs(100);
@@ -190,7 +192,7 @@ class JobQueueTest {
         assertThat(queue.finish()).as("repeated jobs").isZero();
     }
 
-    private void migrate(DurableNode source, DurableNode target) {
+    private void migrate(JvmNode source, JvmNode target) {
         queue.rush();
         assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
         cluster.await(target + " has the slot", () -> target.view().isMine(0) && cluster.isWhole());
@@ -201,10 +203,10 @@ class JobQueueTest {
         start("at-most-once");
         try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
             assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
-            List<DurableNode> both = replicas();
-            both.forEach(DurableNode::pause);
+            List<JvmNode> both = replicas();
+            both.forEach(JvmNode::pause);
             assertThat(worker.request("RPOP", "jobs").isSilent(OUTAGE_MS)).isTrue();
-            both.forEach(DurableNode::resume);
+            both.forEach(JvmNode::resume);
             assertThat(worker.reply()).isEqualTo("\"mail\"");
         }
     }
@@ -214,10 +216,10 @@ class JobQueueTest {
         start("at-most-once");
         try (Connection producer = Connection.raw(ports.get(cluster.p1))) {
             assertThat(producer.cli("LPUSH", "jobs", "first")).isEqualTo("(integer) 1");
-            cluster.cutOff(cluster.p1, true);
+            cluster.isolate(cluster.p1);
             assertThat(producer.request("LPUSH", "jobs", "second").isSilent(OUTAGE_MS)).isTrue();
             cluster.await("a replica takes over", () -> primary() != cluster.p1);
-            cluster.cutOff(cluster.p1, false);
+            cluster.heal(cluster.p1);
             assertThat(producer.rest()).isEmpty();
         }
     }

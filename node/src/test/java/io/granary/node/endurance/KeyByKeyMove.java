@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** An operator who moves {@link DurableCluster#SLOT} between the shards of two nodes, as redis-cli does. Each step may be repeated. */
-record KeyByKeyMove(DurableCluster cluster, DurableNode from, DurableNode to) {
+record KeyByKeyMove(DurableCluster cluster, JvmNode from, JvmNode to) {
 
     private static final String SLOT = Integer.toString(DurableCluster.SLOT);
 
@@ -37,19 +38,19 @@ record KeyByKeyMove(DurableCluster cluster, DurableNode from, DurableNode to) {
         return opens() && moves(Integer.MAX_VALUE) && sets(target(), "NODE", target()) && sets(source(), "NODE", target());
     }
 
-    static boolean sets(DurableNode node, String state, DurableNode named) {
+    static boolean sets(JvmNode node, String state, JvmNode named) {
         return node.accepts("CLUSTER", "SETSLOT", SLOT, state, named.id().hex());
     }
 
-    private DurableNode source() {
+    private JvmNode source() {
         return leaderOf(from);
     }
 
-    private DurableNode target() {
+    private JvmNode target() {
         return leaderOf(to);
     }
 
-    private DurableNode leaderOf(DurableNode node) {
+    private JvmNode leaderOf(JvmNode node) {
         return cluster.nodes().stream().filter(other -> other.id().equals(node.view().myself().primary())).findAny().orElse(node);
     }
 }

@@ -6,6 +6,7 @@ import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.kit.WriteHistory;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -145,7 +146,7 @@ final class KeyWriters {
 
     /** Also requires that the cluster heals, that its replicas equal their primaries, and that no node has logged a fault. */
     void checkWholeCluster() throws IOException {
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         check();
         cluster.awaitEqualReplicas();
         DurableCluster.requireNoLoggedFault();
@@ -160,6 +161,6 @@ final class KeyWriters {
     }
 
     private ClusterClient client(BooleanSupplier over) {
-        return new ClusterClient(cluster.running().stream().map(DurableNode::port).toList(), new HashSet<>(), REFUSED_MS_MAX, over);
+        return new ClusterClient(cluster.running().stream().map(JvmNode::port).toList(), new HashSet<>(), REFUSED_MS_MAX, over);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -30,7 +31,7 @@ class LateHandOverTest {
         assertThat(cluster.p1.accepts("SET", "{b}late", "old")).isTrue();
         cluster.moveUntil(cluster.p2, "-> failover-paused");
         cluster.p2.host().cutTowards(cluster.p1.host());
-        DurableCluster.awaitLogged("tries again", 0);
+        Simulation.awaitLogged("tries again", 0);
         assertThat(cluster.p1.accepts("SET", "{b}late", "new")).isTrue();
         cluster.p2.host().healTowards(cluster.p1.host());
     }
@@ -42,7 +43,7 @@ class LateHandOverTest {
 
     @Simulated
     void theSameMoveBringsTheLaterWrites() throws IOException {
-        DurableCluster.awaitLogged("State: success", 0);
+        Simulation.awaitLogged("State: success", 0);
         requireAllWrites();
     }
 
@@ -50,10 +51,10 @@ class LateHandOverTest {
     @Simulated(seeds = 3)
     void noWriteIsLostIfEitherSideFailsMeanwhile() throws IOException {
         if (ThreadLocalRandom.current().nextBoolean()) {
-            DurableCluster.awaitLogged("-> failover-paused", Simulation.lines().size());
+            Simulation.awaitLogged("-> failover-paused", Simulation.lines().size());
             Pause.ms(ThreadLocalRandom.current().nextInt(20));
         }
-        List<DurableNode> failed = List.of(List.of(cluster.p1), List.of(cluster.p2), List.of(cluster.p1, cluster.p2))
+        List<JvmNode> failed = List.of(List.of(cluster.p1), List.of(cluster.p2), List.of(cluster.p1, cluster.p2))
                 .get(Math.floorMod(Simulation.seed(), 3));
         DurableCluster.fail(failed, false);
         cluster.awaitAbsenceOf(failed);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Tag;
 
@@ -18,8 +19,8 @@ class LinksAfterPowerLossTest {
     @Simulated
     void aNodeThatIsBackGetsTheMessagesOfAllNodes() {
         try (DurableCluster cluster = new DurableCluster(NODE_TIMEOUT_MS)) {
-            DurableNode replica = cluster.newReplica("R1", cluster.p1);
-            cluster.await("the cluster is whole", cluster::isWhole);
+            JvmNode replica = cluster.newReplica("R1", cluster.p1);
+            cluster.awaitWhole();
             Pause.ms(10 * SETTLE_MS);
 
             replica.kill(true);
@@ -28,7 +29,7 @@ class LinksAfterPowerLossTest {
 
             try (Connection subscriber = Connection.raw(replica.port())) {
                 subscriber.cli("SUBSCRIBE", "news");
-                for (DurableNode node : cluster.nodes()) {
+                for (JvmNode node : cluster.nodes()) {
                     node.ask("PUBLISH", "news", node.toString());
                     assertThat(subscriber.frame().items().getLast().text()).isEqualTo(node.toString());
                 }

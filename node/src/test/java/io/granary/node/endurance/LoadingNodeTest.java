@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import org.junit.jupiter.api.Tag;
 
 @Tag("system")
@@ -17,8 +18,8 @@ class LoadingNodeTest {
     void aCommandEvictsNoKeyWhileTheNodeLoadsItsFiles() throws InterruptedException {
         try (DurableCluster cluster =
                 new DurableCluster(1000, "--maxmemory", "2mb", "--maxmemory-policy", "allkeys-random", "--key-load-delay", "5000")) {
-            DurableNode node = cluster.p1;
-            cluster.await("the cluster is whole", cluster::isWhole);
+            JvmNode node = cluster.p1;
+            cluster.awaitWhole();
             assertThat(node.accepts("CONFIG", "SET", "maxmemory", "0")).isTrue();
             for (int i = 0; i < KEYS; i++) {
                 assertThat(node.ask("SETRANGE", "{b}" + i, "99999", "x")).isEqualTo("100000");
@@ -26,7 +27,7 @@ class LoadingNodeTest {
             int index = Simulation.lines().size();
             // only a base file loads slowly
             node.ask("BGREWRITEAOF");
-            DurableCluster.awaitLogged("AOF rewrite finished", index);
+            Simulation.awaitLogged("AOF rewrite finished", index);
             node.kill(false);
 
             Thread start = Thread.startVirtualThread(node::start);
@@ -41,7 +42,7 @@ class LoadingNodeTest {
             String digest = node.ask("DEBUG", "DIGEST");
             node.kill(false);
             node.start();
-            cluster.await("the cluster is whole", cluster::isWhole);
+            cluster.awaitWhole();
             assertThat(node.ask("DEBUG", "DIGEST")).isEqualTo(digest);
         }
     }

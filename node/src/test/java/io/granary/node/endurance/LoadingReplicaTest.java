@@ -7,6 +7,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.CliText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +24,8 @@ class LoadingReplicaTest {
     private static final String LOADS = "Loading DB in memory";
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode replica;
+    private JvmNode primary;
+    private JvmNode replica;
     private int valueBytes = 100;
 
     /** With these directives, a snapshot of over 1 KB goes through a file, and its load outlasts the restart of a node. */
@@ -33,7 +34,7 @@ class LoadingReplicaTest {
                 "--key-load-delay", "50000"), Stream.of(further)).toArray(String[]::new);
     }
 
-    static void forceFullSync(DurableNode primary) {
+    static void forceFullSync(JvmNode primary) {
         assertThat(primary.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
         assertThat(primary.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
     }
@@ -42,13 +43,13 @@ class LoadingReplicaTest {
     private void beginFirstLoad(String... directives) {
         cluster = new DurableCluster(1000, throughAFile(directives));
         primary = cluster.p1;
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         for (int i = 0; i < KEYS; i++) {
             String key = "{b}" + i;
             cluster.await("P1 takes a write", () -> primary.accepts("SET", key, "x".repeat(valueBytes)));
         }
         replica = cluster.newReplica("R1", primary);
-        DurableCluster.awaitLogged(LOADS, 0);
+        Simulation.awaitLogged(LOADS, 0);
     }
 
     /** Returns when a replica that has confirmed all writes begins to load a snapshot. */
@@ -57,11 +58,11 @@ class LoadingReplicaTest {
         cluster.awaitCountedReplicas();
         int index = Simulation.lines().size();
         forceFullSync(primary);
-        DurableCluster.awaitLogged(LOADS, index);
+        Simulation.awaitLogged(LOADS, index);
     }
 
     private void requireAllKeys() {
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         assertThat(List.of(primary.ask("DBSIZE"), replica.ask("DBSIZE"))).containsOnly(Integer.toString(KEYS));
         DurableCluster.requireNoLoggedFault();
     }
@@ -87,11 +88,11 @@ class LoadingReplicaTest {
         beginSecondLoad("--appendonly", "no", "--rdbcompression", "no", "--key-load-delay", "300000");
         primary.kill();
         primary.start();
-        DurableCluster.awaitLogged("becomes a primary when it has loaded", 0);
+        Simulation.awaitLogged("becomes a primary when it has loaded", 0);
 
         emptyTheReceivedFile();
 
-        DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
+        Simulation.awaitLogged("elected with a snapshot that it could not load", 0);
         assertThat(replica.view().myself().isPrimary()).isFalse();
     }
 
@@ -106,10 +107,10 @@ class LoadingReplicaTest {
             cluster.await("the load has failed", () -> replica.ask("INFO", "persistence").contains("\nloading:0"));
         });
 
-        DurableCluster.awaitLogged("Failover election won", 0);
+        Simulation.awaitLogged("Failover election won", 0);
         Pause.ms(1000);
         assertThat(replica.view().myself().isPrimary()).isFalse();
-        DurableCluster.awaitLogged("elected with a snapshot that it could not load", 0);
+        Simulation.awaitLogged("elected with a snapshot that it could not load", 0);
     }
 
     @Simulated
@@ -120,7 +121,7 @@ class LoadingReplicaTest {
         awaitProblem("cannot finish the load");
         primary.kill();
         primary.start();
-        DurableCluster.awaitLogged("becomes a primary when it has loaded", 0);
+        Simulation.awaitLogged("becomes a primary when it has loaded", 0);
 
         assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "0")).isTrue();
         requireAllKeys();
@@ -173,12 +174,12 @@ class LoadingReplicaTest {
     @Simulated
     void itEndsTheLoadBeforeItFollowsAnotherPrimary() {
         beginFirstLoad();
-        DurableNode successor = cluster.newReplica("R2", primary);
+        JvmNode successor = cluster.newReplica("R2", primary);
         cluster.awaitCountedReplicas();
         int index = Simulation.lines().size();
         replica.loseData();
         replica.start();
-        DurableCluster.awaitLogged(LOADS, index);
+        Simulation.awaitLogged(LOADS, index);
 
         assertThat(successor.accepts("CLUSTER", "FAILOVER")).isTrue();
 
@@ -214,7 +215,7 @@ class LoadingReplicaTest {
         cluster.awaitCountedReplicas();
         Files.createDirectories(replica.folder().resolve("dump.rdb/in-the-way"));
         forceFullSync(primary);
-        DurableCluster.awaitLogged("The snapshot cannot be kept", 0);
+        Simulation.awaitLogged("The snapshot cannot be kept", 0);
 
         requireAllKeys();
     }
@@ -225,7 +226,7 @@ class LoadingReplicaTest {
         cluster.awaitCountedReplicas();
         replica.disk().full(true);
         forceFullSync(primary);
-        DurableCluster.awaitLogged("No space left on device; the data stay as they are", 0);
+        Simulation.awaitLogged("No space left on device; the data stay as they are", 0);
 
         assertThat(replica.ask("DBSIZE")).isEqualTo(Integer.toString(KEYS));
         replica.disk().full(false);

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.endurance.feature.Pause;
@@ -26,7 +26,7 @@ record LostMachine(PlayCluster cluster, Silences silences) {
 
         boolean takesWrite(List<Integer> unreachable) {
             return ports.stream().filter(port -> !unreachable.contains(port))
-                    .anyMatch(port -> ask(port, "EVAL", WRITE, "1", key).equals("1"));
+                    .anyMatch(port -> tryAsk(port, "EVAL", WRITE, "1", key).equals("1"));
         }
 
         /** With this quorum, no primary goes on alone. */
@@ -58,7 +58,7 @@ record LostMachine(PlayCluster cluster, Silences silences) {
             for (Shard shard : shards) {
                 if (!cluster.await(seconds, () -> shard.takesWrite(machine) || shard.needsZones())) {
                     throw new IllegalStateException("the shard " + shard.ports() + " takes no write without " + machine
-                            + cluster.health().views());
+                            + cluster.describe());
                 }
             }
             Simulation.note("all shards have gone on without the machine");
@@ -68,14 +68,14 @@ record LostMachine(PlayCluster cluster, Silences silences) {
     private Shard shardOf(ClusterView ofPrimary) {
         String key = IntStream.iterate(0, i -> i + 1).mapToObj(i -> "machine:" + i)
                 .filter(each -> ofPrimary.isMine(Slot.of(each.getBytes(StandardCharsets.US_ASCII)))).findFirst().orElseThrow();
-        return new Shard(cluster.shards().ofNode(ofPrimary.myself().knownPort()), key);
+        return new Shard(cluster.shardOfNode(ofPrimary.myself().knownPort()), key);
     }
 
     /** The primary is alone on its machine if no other shard has a replica. */
     private List<Integer> machineOf(int primary) {
-        List<Integer> replicas = cluster.members().stream()
-                .filter(port -> cluster.shards().ofNode(port).indexOf(port) > 0
-                        && !cluster.shards().ofNode(port).contains(primary)).toList();
+        List<Integer> replicas = cluster.memberPorts().stream()
+                .filter(port -> cluster.shardOfNode(port).indexOf(port) > 0
+                        && !cluster.shardOfNode(port).contains(primary)).toList();
         return replicas.isEmpty() ? List.of(primary) : List.of(primary, replicas.get(ThreadLocalRandom.current().nextInt(replicas.size())));
     }
 

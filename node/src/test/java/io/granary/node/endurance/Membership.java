@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
@@ -10,7 +10,6 @@ import io.granary.node.trial.FolderCopy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -67,14 +66,14 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
         }
         if (primaries.contains(port)) {
             List<Integer> heirs = primaries.stream().filter(other -> other != port).toList();
-            moves.all(cluster.node(port).view(), cluster.node(heirs.get(ThreadLocalRandom.current().nextInt(heirs.size()))).id().hex());
+            moves.all(cluster.at(port).view(), cluster.at(heirs.get(ThreadLocalRandom.current().nextInt(heirs.size()))).id().hex());
             turns.awaitEarlierOrders();
         }
         // the move fails if the heir has too little memory
-        if (!primariesWithSlots().contains(port) && cluster.node(port).view().replicasOf(cluster.node(port).id()).isEmpty()) {
-            NodeId id = cluster.node(port).id();
+        if (!primariesWithSlots().contains(port) && cluster.at(port).view().replicasOf(cluster.at(port).id()).isEmpty()) {
+            NodeId id = cluster.at(port).id();
             new VoterChanges(cluster).replace(id);
-            cluster.end(port, false);
+            cluster.at(port).kill(false);
             remove(port, id.hex());
         }
     }
@@ -86,13 +85,13 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
 
     /** The machine loses its power and all files. Does nothing if no other node could replace it. */
     private void loseDisk(int port) {
-        List<Integer> shard = cluster.shards().ofNode(port);
+        List<Integer> shard = cluster.shardOfNode(port);
         if (shard.size() < 2 || (shard.getFirst() == port && !primariesWithSlots().contains(port))
                 || !cluster.hasMajorityWithout(List.of(port))) {
             return;
         }
-        String id = cluster.node(port).id().hex();
-        cluster.end(port, true);
+        String id = cluster.at(port).id().hex();
+        cluster.at(port).kill(true);
         Simulation.note("the disk of " + port + " is lost");
         require("no replica replaces " + port, () -> cluster.runningViews()
                 .allMatch(view -> view.ranges().stream().noneMatch(range -> range.owner().id().hex().equals(id))));
@@ -102,10 +101,10 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
 
     /** The node returns under its name, but without its keys. */
     private void loseData(int port) {
-        if (cluster.shards().ofNode(port).size() > 1) {
+        if (cluster.shardOfNode(port).size() > 1) {
             cluster.restart(port, ThreadLocalRandom.current().nextBoolean(), () -> {
                 Simulation.note("the data files of " + port + " are lost");
-                cluster.disk(port).erase(folder(port), Set.of(LOG, "nodes.conf"));
+                cluster.at(port).loseData();
                 Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
             });
         }
@@ -122,13 +121,13 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
             known.addAll(knownNodes());
             cluster.restart(port, false, () -> {
                 if (hasStoredAnotherNode(port)) {
-                    copies.add(FolderCopy.of(folder(port), cluster.disk(port)));
+                    copies.add(cluster.at(port).copyFolder());
                 }
             });
         });
         Pause.ms(ThreadLocalRandom.current().nextInt(COPY_AGE_MS_MAX));
         turns.alone(() -> {
-            if (!copies.isEmpty() && !known.isEmpty() && knownNodes().containsAll(known) && cluster.shards().ofNode(port).size() > 1) {
+            if (!copies.isEmpty() && !known.isEmpty() && knownNodes().containsAll(known) && cluster.shardOfNode(port).size() > 1) {
                 cluster.restart(port, ThreadLocalRandom.current().nextBoolean(), () -> {
                     Simulation.note("the folder of " + port + " is set back");
                     copies.getFirst().restore();
@@ -139,7 +138,7 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
     }
 
     private boolean hasStoredAnotherNode(int port) {
-        try (Stream<String> lines = Files.lines(folder(port).resolve("nodes.conf"))) {
+        try (Stream<String> lines = Files.lines(cluster.at(port).folder().resolve("nodes.conf"))) {
             return lines.filter(line -> line.matches("\\p{XDigit}{40} .*")).count() > 1;
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
@@ -152,43 +151,39 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
 
     /** Lets all members forget a node that has ended. */
     private void remove(int port, String id) {
-        cluster.spares().add(port);
-        cluster.disk(port).erase(folder(port), Set.of(LOG));
-        for (int member : cluster.members()) {
+        cluster.exclude(cluster.at(port));
+        cluster.at(port).disk().erase(cluster.at(port).folder(), Set.of(LOG));
+        for (int member : cluster.memberPorts()) {
             require(member + " does not forget " + port,
-                    () -> ask(member, "CLUSTER", "FORGET", id).equals("OK") || !ask(member, "CLUSTER", "NODES").contains(id));
+                    () -> tryAsk(member, "CLUSTER", "FORGET", id).equals("OK") || !tryAsk(member, "CLUSTER", "NODES").contains(id));
         }
         Simulation.note(port + " has left the cluster");
     }
 
     /** Starts a new node on a free machine, and makes it known to all members. */
     private int meet(int port) {
-        int member = cluster.members().getFirst();
+        int member = cluster.memberPorts().getFirst();
         cluster.start(port);
-        cluster.spares().remove(port);
-        ask(port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(member));
+        cluster.include(cluster.at(port));
+        tryAsk(port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(member));
         turns.awaitCalm();
         return port;
     }
 
     /** Gives a new node the slot, or makes it a replica of the slot's primary. Returns whether the order was accepted. */
     private boolean employ(int port, boolean asPrimary, int slot) {
-        List<Integer> shard = cluster.shards().ofSlot(slot);
-        boolean accepted = !shard.isEmpty() && (asPrimary ? moves.from(slot, shard.getFirst(), ask(port, "CLUSTER", "MYID"))
-                : ask(port, "CLUSTER", "REPLICATE", ask(shard.getFirst(), "CLUSTER", "MYID")).equals("OK"));
+        List<Integer> shard = cluster.shardOfSlot(slot);
+        boolean accepted = !shard.isEmpty() && (asPrimary ? moves.from(slot, shard.getFirst(), tryAsk(port, "CLUSTER", "MYID"))
+                : tryAsk(port, "CLUSTER", "REPLICATE", tryAsk(shard.getFirst(), "CLUSTER", "MYID")).equals("OK"));
         if (accepted) {
             Simulation.note(port + " has joined as a " + (asPrimary ? "primary" : "replica"));
         }
         return accepted;
     }
 
-    private Path folder(int port) {
-        return cluster.directory().resolve(Integer.toString(port));
-    }
-
     private void require(String otherwise, BooleanSupplier condition) {
         if (!cluster.await(PlayCluster.WHOLE_SECONDS, condition)) {
-            throw new IllegalStateException(otherwise + cluster.health().views());
+            throw new IllegalStateException(otherwise + cluster.describe());
         }
     }
 }

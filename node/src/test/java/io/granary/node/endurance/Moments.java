@@ -4,7 +4,7 @@ import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
-import io.granary.node.trial.Shards;
+import io.granary.node.trial.JvmCluster;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -42,14 +42,14 @@ final class Moments {
     private static final long QUIET_REST_MS_MAX = 500;
 
     private final List<Line> lines = Simulation.lines();
-    private final Shards shards;
+    private final JvmCluster cluster;
     private final Map<String, Integer> kinds = new HashMap<>();
     /** For each line, how many lines up to it are of its kind. */
     private final List<Integer> occurrences = new ArrayList<>();
 
     /** Earlier lines do not count, so a full sync is still rare although each replica has begun with one. */
-    Moments(Shards shards) {
-        this.shards = shards;
+    Moments(JvmCluster cluster) {
+        this.cluster = cluster;
         occurrences.addAll(Collections.nCopies(lines.size(), 0));
     }
 
@@ -106,7 +106,7 @@ final class Moments {
         Line line = lines.get(index);
         if (!isNode(line.host())) {
             OptionalInt slot = ClusterClient.slotOfMoment(line.text());
-            return slot.isPresent() ? shards.ofSlot(slot.getAsInt()) : List.of();
+            return slot.isPresent() ? cluster.shardOfSlot(slot.getAsInt()) : List.of();
         }
         return IntStream.rangeClosed(0, index).mapToObj(back -> lines.get(index - back).host()).filter(Moments::isNode)
                 .distinct().limit(2).map(host -> Integer.valueOf(host.name())).toList();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.FolderCopy;
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -20,7 +21,7 @@ class OlderFolderTest {
     private static final int LONG_MS = 70_000;
 
     private DurableCluster cluster;
-    private DurableNode p1;
+    private JvmNode p1;
 
     private void start(String... directives) {
         cluster = new DurableCluster(NODE_TIMEOUT_MS, directives);
@@ -28,9 +29,9 @@ class OlderFolderTest {
     }
 
     /** Returns the replica of P1. */
-    private DurableNode startWithReplica() {
+    private JvmNode startWithReplica() {
         start("--cluster-replica-exclusion", "yes");
-        DurableNode replica = cluster.newReplica("R1", p1);
+        JvmNode replica = cluster.newReplica("R1", p1);
         write("old");
         return replica;
     }
@@ -43,7 +44,7 @@ class OlderFolderTest {
 
     @Simulated
     void aPrimaryWithoutDataWaitsForAMachineThatBoots() {
-        DurableNode r1 = startWithReplica();
+        JvmNode r1 = startWithReplica();
         r1.kill(true);
         p1.loseData();
         p1.start();
@@ -59,7 +60,7 @@ class OlderFolderTest {
     @Simulated(seeds = 3)
     void aPrimaryWithoutDataFollowsAReplicaThatCrashedJustAfterItsFirstConfirmation() throws IOException {
         start("--cluster-replica-exclusion", "yes", "--repl-diskless-sync-delay", "0");
-        DurableNode r1 = cluster.newMember("R1");
+        JvmNode r1 = cluster.newMember("R1");
         try (Connection client = Connection.to(p1.port())) {
             assertThat(client.ask("SET", "{b}", "old").text()).isEqualTo("OK");
             assertThat(cluster.follows(r1, p1)).isTrue();
@@ -85,7 +86,7 @@ class OlderFolderTest {
 
     @Simulated
     void aPrimaryFromASnapshotWaitsForItsAbsentReplica() {
-        DurableNode r1 = startWithReplica();
+        JvmNode r1 = startWithReplica();
         FolderCopy snapshot = coldSnapshot(r1);
         write("new");
         r1.terminate();
@@ -102,7 +103,7 @@ class OlderFolderTest {
 
     @Simulated
     void anOperatorGivesUpTheAbsentReplica() {
-        DurableNode r1 = startWithReplica();
+        JvmNode r1 = startWithReplica();
         FolderCopy snapshot = coldSnapshot(r1);
         write("new");
         r1.kill(true);
@@ -119,7 +120,7 @@ class OlderFolderTest {
         start("--cluster-replica-exclusion", "yes");
         write("old");
         FolderCopy snapshot = coldSnapshot();
-        DurableNode r1 = cluster.newReplica("R1", p1);
+        JvmNode r1 = cluster.newReplica("R1", p1);
         write("new");
         r1.kill(true);
 
@@ -132,10 +133,10 @@ class OlderFolderTest {
 
     @Simulated
     void aPrimaryThatHasShutDownWaitsForNoNodeOfAnotherShard() {
-        DurableNode r1 = startWithReplica();
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r1 = startWithReplica();
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         write("new");
-        List.of(r1, p1, r2).forEach(DurableNode::terminate);
+        List.of(r1, p1, r2).forEach(JvmNode::terminate);
 
         cluster.startAllBut(List.of(r2));
 
@@ -146,11 +147,11 @@ class OlderFolderTest {
     @Simulated
     void theReplicaOfADrainedPrimaryCopiesItsNewShard() {
         start();
-        DurableNode p4 = cluster.newNode("P4");
+        JvmNode p4 = cluster.newNode("P4");
         p4.kill();
         p4.start();
         cluster.await("P4 joins", () -> cluster.joins(p4));
-        DurableNode r4 = cluster.newReplica("R4", p4);
+        JvmNode r4 = cluster.newReplica("R4", p4);
         write("old");
         cluster.await("P4 has the slot", () -> cluster.movesTo(p4));
 
@@ -163,9 +164,9 @@ class OlderFolderTest {
     @Simulated
     void aPrimaryWithoutSlotsTakesItsReplicaBack() {
         start("--repl-ping-replica-period", "1");
-        DurableNode p4 = cluster.newMember("P4");
+        JvmNode p4 = cluster.newMember("P4");
         cluster.newReplica("R4", p4);
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         p4.kill();
         FolderCopy snapshot = p4.copyFolder();
         p4.start();
@@ -176,13 +177,13 @@ class OlderFolderTest {
         p4.start();
 
         Pause.ms(NODE_TIMEOUT_MS);
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
     }
 
     @Simulated
     void aSnapshotFromBeforeThePromiseReplacesNothing() {
         start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
-        DurableNode r1 = cluster.newReplica("R1", p1);
+        JvmNode r1 = cluster.newReplica("R1", p1);
         cluster.await("P1 takes a write", () -> cluster.isWhole() && p1.accepts("SET", "{b}", "old"));
         // a replica refuses to shut down while it writes its first append-only file
         Pause.ms(NODE_TIMEOUT_MS);
@@ -201,7 +202,7 @@ class OlderFolderTest {
     /** The shard has lost all data since the snapshot, so its later history is the shorter one. */
     @Simulated
     void aLongerHistoryOfAnEarlierEpochDoesNotCountAsMore() {
-        DurableNode r1 = startWithReplica();
+        JvmNode r1 = startWithReplica();
         write("old".repeat(10_000));
         FolderCopy snapshot = coldSnapshot(r1);
         r1.loseData();
@@ -217,8 +218,8 @@ class OlderFolderTest {
 
     @Simulated
     void aRestartedReplicaWaitsForASiblingThatMayHaveMore() {
-        DurableNode r1 = startWithReplica();
-        DurableNode sibling = cluster.newReplica("R1b", p1);
+        JvmNode r1 = startWithReplica();
+        JvmNode sibling = cluster.newReplica("R1b", p1);
         cluster.awaitCountedReplicas();
         r1.kill(true);
         assertThat(p1.accepts("SET", "{b}", "new")).isTrue();
@@ -233,12 +234,12 @@ class OlderFolderTest {
     }
 
     /** Shuts the shard down, copies the folder of P1, and starts the shard again. */
-    private FolderCopy coldSnapshot(DurableNode... replicas) {
-        List.of(replicas).forEach(DurableNode::terminate);
+    private FolderCopy coldSnapshot(JvmNode... replicas) {
+        List.of(replicas).forEach(JvmNode::terminate);
         p1.terminate();
         FolderCopy snapshot = p1.copyFolder();
         cluster.startAllBut(List.of());
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         return snapshot;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.simulation.Simulated;
 import io.granary.node.trial.FolderCopy;
+import io.granary.node.trial.JvmNode;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,7 +16,7 @@ class OlderNodesFileTest {
     private static final int NODE_TIMEOUT_MS = 3000;
 
     private DurableCluster cluster;
-    private DurableNode r1;
+    private JvmNode r1;
 
     @BeforeEach
     void start() {
@@ -46,7 +47,7 @@ class OlderNodesFileTest {
 
     @Simulated
     void aTargetForgetsItsOnlySlotAndItsReplica() {
-        DurableNode p4 = cluster.newMember("P4");
+        JvmNode p4 = cluster.newMember("P4");
         FolderCopy snapshot = snapshot(p4);
         moveTo(p4);
         cluster.newReplica("R4", p4);
@@ -62,7 +63,7 @@ class OlderNodesFileTest {
 
     @Simulated
     void aPrimaryForgetsThatItHasLeftAShardWithMoreData() {
-        DurableNode mover = cluster.newReplica("R2", cluster.p2);
+        JvmNode mover = cluster.newReplica("R2", cluster.p2);
         cluster.awaitCountedReplicas();
         assertThat(cluster.p2.ask("SET", "{c}", "x".repeat(10_000))).isEqualTo("OK");
         FolderCopy snapshot = snapshot(mover);
@@ -72,9 +73,9 @@ class OlderNodesFileTest {
     }
 
     /** The replicas are down meanwhile, so that none takes over. */
-    private FolderCopy snapshot(DurableNode node, DurableNode... replicas) {
+    private FolderCopy snapshot(JvmNode node, JvmNode... replicas) {
         cluster.awaitCountedReplicas();
-        List.of(replicas).forEach(DurableNode::terminate);
+        List.of(replicas).forEach(JvmNode::terminate);
         node.terminate();
         FolderCopy snapshot = node.copyFolder();
         cluster.startAllBut(List.of());
@@ -82,17 +83,17 @@ class OlderNodesFileTest {
         return snapshot;
     }
 
-    private void moveTo(DurableNode target) {
+    private void moveTo(JvmNode target) {
         cluster.await("the slot has moved", () -> cluster.movesTo(target));
     }
 
-    private void promote(DurableNode replica) {
+    private void promote(JvmNode replica) {
         cluster.awaitCountedReplicas();
         assertThat(replica.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
         cluster.await(replica + " leads", () -> replica.view().isMine(DurableCluster.SLOT));
     }
 
-    private void requireThatAWriteOutlasts(DurableNode node, FolderCopy snapshot) {
+    private void requireThatAWriteOutlasts(JvmNode node, FolderCopy snapshot) {
         write("new");
         node.kill(true);
         snapshot.restore();
@@ -106,7 +107,7 @@ class OlderNodesFileTest {
         assertThat(owner().ask("SET", "{b}", value)).isEqualTo("OK");
     }
 
-    private DurableNode owner() {
+    private JvmNode owner() {
         cluster.awaitCountedReplicas();
         return cluster.running().stream().filter(node -> node.view().isMine(DurableCluster.SLOT)).findFirst().orElseThrow();
     }

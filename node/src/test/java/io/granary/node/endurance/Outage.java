@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.trial.JvmNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -13,9 +14,9 @@ import java.util.stream.IntStream;
  * @param late the nodes that return only when the others have had the time to replace them
  * @param unsaved the nodes whose disks hang from the moment on. The failure comes a little later, and these nodes restart twice.
  */
-record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late, List<DurableNode> unsaved) {
+record Outage(boolean withoutPower, List<JvmNode> first, List<JvmNode> second, List<JvmNode> late, List<JvmNode> unsaved) {
 
-    Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late) {
+    Outage(boolean withoutPower, List<JvmNode> first, List<JvmNode> second, List<JvmNode> late) {
         this(withoutPower, first, second, late, List.of());
     }
 
@@ -23,15 +24,15 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
      * The outages of each set of the parties of a protocol: one node, a shard, a machine with nodes of two shards, all but one. Then follow
      * those of all nodes: at once, without one party, and with one party before the others.
      */
-    static List<Outage> of(List<DurableNode> parties, List<DurableNode> nodes) {
+    static List<Outage> of(List<JvmNode> parties, List<JvmNode> nodes) {
         List<Outage> outages = new ArrayList<>();
         for (int bits = 1; bits < (1 << parties.size()) - 1; bits++) {
             int set = bits;
             outages.addAll(atOnce(IntStream.range(0, parties.size()).filter(i -> (set >> i & 1) != 0).mapToObj(parties::get).toList()));
         }
         outages.addAll(atOnce(nodes));
-        for (DurableNode party : parties) {
-            List<DurableNode> others = nodes.stream().filter(node -> node != party).toList();
+        for (JvmNode party : parties) {
+            List<JvmNode> others = nodes.stream().filter(node -> node != party).toList();
             outages.add(new Outage(true, others, List.of(), List.of()));
             outages.add(new Outage(true, List.of(party), others, List.of()));
             parties.stream().filter(others::contains).forEach(late -> outages.add(beforeSaves(others, late)));
@@ -40,8 +41,8 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
     }
 
     /** The order of return matters most after a loss of power, which leaves the nodes of a shard with different data. */
-    private static List<Outage> atOnce(List<DurableNode> nodes) {
-        List<DurableNode> primaries = nodes.stream().filter(node -> node.view().myself().isPrimary()).toList();
+    private static List<Outage> atOnce(List<JvmNode> nodes) {
+        List<JvmNode> primaries = nodes.stream().filter(node -> node.view().myself().isPrimary()).toList();
         return List.of(
                 new Outage(false, nodes, List.of(), List.of()),
                 new Outage(true, nodes, List.of(), List.of()),
@@ -50,7 +51,7 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
     }
 
     /** Only one of the nodes can store what they decide, and it returns late. The party that runs on may know nothing of the decision. */
-    private static Outage beforeSaves(List<DurableNode> nodes, DurableNode late) {
+    private static Outage beforeSaves(List<JvmNode> nodes, JvmNode late) {
         return new Outage(true, nodes, List.of(), List.of(late), nodes.stream().filter(node -> node != late).toList());
     }
 
@@ -61,7 +62,7 @@ record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> s
                 + (late.isEmpty() ? "/together" : "/" + names(late) + "-late");
     }
 
-    private static String names(List<DurableNode> nodes) {
-        return nodes.stream().map(DurableNode::toString).collect(Collectors.joining("+"));
+    private static String names(List<JvmNode> nodes) {
+        return nodes.stream().map(JvmNode::toString).collect(Collectors.joining("+"));
     }
 }

@@ -2,25 +2,23 @@ package io.granary.node.endurance;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.VoterList;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.ClusterPlan.Voting;
-import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
-import io.granary.node.trial.Machines;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
+import io.granary.node.trial.Machine;
+import io.granary.node.trial.Member;
 import io.granary.node.trial.ProcessMachine;
-import io.granary.node.trial.Shards;
 import io.granary.node.trial.TrialDisk;
-import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,10 +33,10 @@ import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 
 /**
- * The nodes of a play, with their disks and machines. Several threads end and start them at the same time. A node is named by its port. The
+ * A cluster under the random steps of a play. Several threads end and start nodes at the same time. A node is named by its port. The
  * first shard may have a node of the last release as a further replica.
  */
-final class PlayCluster implements AutoCloseable {
+final class PlayCluster extends JvmCluster {
 
     static final long WAIT_SECONDS = 10;
     static final long WHOLE_SECONDS = 60;
@@ -47,17 +45,16 @@ final class PlayCluster implements AutoCloseable {
     /** Each check whether the cluster is whole makes many connections. */
     private static final int WHOLE_POLL_MS = 200;
 
-    private final Machines machines = new Machines();
     private final Set<Integer> usedSlots = ConcurrentHashMap.newKeySet();
-    /** The nodes that have left the cluster. They do not run. */
-    private final Set<Integer> spares = ConcurrentHashMap.newKeySet();
     private final Conditions conditions;
-    private final EmbeddedCluster cluster;
-    /** The port of the node of the last release, if the course has one. */
-    private final List<Integer> released = new ArrayList<>();
+    /** The node of the last release, if the course has one. */
+    private final List<Released> released = new ArrayList<>();
     private volatile boolean over;
 
+    private record Released(int port, Machine machine) implements Member {}
+
     PlayCluster(Conditions conditions, List<String> directives) {
+        super((int) TimeUnit.SECONDS.toMillis(WHOLE_SECONDS));
         this.conditions = conditions;
         List<String> all = new ArrayList<>(List.of("--cluster-node-timeout", Integer.toString(conditions.nodeTimeoutMs()),
                 "--enable-debug-command", "yes", "--logfile", "log"));
@@ -65,19 +62,19 @@ final class PlayCluster implements AutoCloseable {
         all.addAll(conditions.directives());
         all.addAll(directives);
         ClusterPlan plan = ClusterPlan.of(conditions.shards(), conditions.replicasEach(), all.toArray(String[]::new));
-        cluster = machines.start(conditions.voting() == Voting.WITNESS ? plan.withWitness() : plan);
+        launch(conditions.voting() == Voting.WITNESS ? plan.withWitness() : plan, (_, disk) -> disk);
         try {
             if (conditions.course() == Course.WITH_LAST_RELEASE) {
                 addReleased(NodePorts.next(), all);
             }
         } catch (RuntimeException | AssertionError missing) {
-            cluster.close();
+            close();
             throw missing;
         }
     }
 
     private void addReleased(int port, List<String> directives) {
-        Path folder = cluster.directory().resolve("released");
+        Path folder = embedded().directory().resolve("released");
         List<String> words = new ArrayList<>(List.of(Programs.lastRelease().resolve("bin/granary-server").toString(),
                 "--port", Integer.toString(port), "--bind", "127.0.0.1", "--dir", folder.toString(), "--cluster-enabled", "yes",
                 "--io-threads", "1", "--repl-diskless-sync-delay", "0", "--save", ""));
@@ -85,8 +82,7 @@ final class PlayCluster implements AutoCloseable {
         ProcessBuilder program = new ProcessBuilder(words);
         program.environment().put("JAVA25_HOME", System.getProperty("java.home"));
         program.environment().put("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Xmx128m");
-        machines.add(port, new ProcessMachine(program, folder.resolve("output")));
-        released.add(port);
+        released.add(new Released(port, new ProcessMachine(program, folder.resolve("output"))));
     }
 
     /** Names the voters, or adds the node of the last release to the first shard, if the play has these. Returns what is wrong. */
@@ -97,67 +93,49 @@ final class PlayCluster implements AutoCloseable {
         if (released.isEmpty()) {
             return null;
         }
-        int primary = cluster.node(0).port();
-        int port = released.getFirst();
-        machines.at(port).start();
-        boolean joined = await(WHOLE_SECONDS, () -> ask(port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary)).equals("OK"))
-                && await(WHOLE_SECONDS, () -> ask(port, "CLUSTER", "REPLICATE", ask(primary, "CLUSTER", "MYID")).equals("OK"))
+        Released old = released.getFirst();
+        old.machine().start();
+        boolean joined = await(WHOLE_SECONDS, () -> meets(old, node(0)))
+                && await(WHOLE_SECONDS, () -> old.accepts("CLUSTER", "REPLICATE", node(0).id().hex()))
                 && await(WHOLE_SECONDS, this::isWhole);
-        return joined ? null : "the node of the last release does not join the cluster" + health().views();
+        return joined ? null : "the node of the last release does not join the cluster" + describe();
     }
 
     Conditions conditions() {
         return conditions;
     }
 
-    Machines machines() {
-        return machines;
-    }
-
-    Shards shards() {
-        return new Shards(cluster);
-    }
-
-    Health health() {
-        return new Health(members());
+    Machine machine(int port) {
+        return runsLastRelease(port) ? released.getFirst().machine() : at(port);
     }
 
     /** Leaves out the witness, which looks like a primary that has lost its replicas. */
     Health healthOfShards() {
-        return new Health(members().stream().filter(port -> conditions.voting() != Voting.WITNESS || !port.equals(ports().getLast()))
+        return new Health(memberPorts().stream().filter(port -> conditions.voting() != Voting.WITNESS || !port.equals(ports().getLast()))
                 .toList());
     }
 
     /** All nodes, also those that have left. */
     List<Integer> ports() {
-        return Stream.concat(cluster.nodes().stream().map(EmbeddedNode::port), released.stream()).toList();
+        return Stream.concat(nodes().stream(), released.stream()).map(Member::port).toList();
     }
 
-    List<Integer> members() {
-        return ports().stream().filter(port -> !spares.contains(port)).toList();
+    @Override
+    protected List<Member> expected() {
+        return Stream.concat(members().stream(), released.stream()).toList();
     }
 
-    /** The nodes that have left the cluster. {@link Membership} changes this set. */
-    Set<Integer> spares() {
-        return spares;
+    List<Integer> memberPorts() {
+        return expected().stream().map(Member::port).toList();
+    }
+
+    /** The nodes that have left the cluster. They do not run. */
+    List<Integer> spares() {
+        return nodes().stream().filter(node -> !isMember(node)).map(JvmNode::port).toList();
     }
 
     boolean runsLastRelease(int port) {
-        return released.contains(port);
-    }
-
-    /** A thread that holds the monitor of the node keeps other threads from ending it. */
-    EmbeddedNode node(int port) {
-        return cluster.node(ports().indexOf(port));
-    }
-
-    TrialDisk disk(int port) {
-        return machines.of(node(port)).disk();
-    }
-
-    /** Has a folder for each node. */
-    Path directory() {
-        return cluster.directory();
+        return released.stream().anyMatch(node -> node.port() == port);
     }
 
     /** The slots that clients use, which are moved. Clients add theirs. */
@@ -173,7 +151,7 @@ final class PlayCluster implements AutoCloseable {
 
     /** How the running nodes see the cluster. Unlike a command, this does not wait for a paused node. */
     Stream<ClusterView> runningViews() {
-        return cluster.nodes().stream().mapMulti((node, views) -> {
+        return embedded().nodes().stream().mapMulti((node, views) -> {
             synchronized (node) {
                 if (node.isRunning()) {
                     views.accept(node.view());
@@ -182,10 +160,10 @@ final class PlayCluster implements AutoCloseable {
         });
     }
 
-    /** As {@link Health#isWhole}. Most calls return false, so a check without connections comes first. */
-    boolean isWhole() {
-        return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(PlayCluster::seemsWell)
-                && agreesOnVoters() && health().isWhole();
+    /** Most calls return false, so the checks without connections come first. */
+    @Override
+    public boolean isWhole() {
+        return members().stream().allMatch(PlayCluster::isWell) && agreesOnVoters() && super.isWhole();
     }
 
     /** Whether all running nodes have the same list of voters, which does not change. */
@@ -196,29 +174,19 @@ final class PlayCluster implements AutoCloseable {
 
     /** Whether the voters have a majority without these running nodes. */
     boolean hasMajorityWithout(List<Integer> ports) {
-        List<NodeId> lost = ports.stream().map(port -> node(port).id()).toList();
+        List<NodeId> lost = ports.stream().map(port -> at(port).id()).toList();
         return runningViews().allMatch(view -> view.voters().isMajority(id -> !lost.contains(id)));
     }
 
-    private static boolean seemsWell(EmbeddedNode node) {
-        synchronized (node) {
-            return node.isRunning() && node.view().ok() && node.isInSync()
-                    && node.view().nodes().stream().noneMatch(other -> other.is(NodeFlag.PFAIL) || other.is(NodeFlag.FAIL));
+    private static boolean isWell(JvmNode node) {
+        synchronized (node.embedded()) {
+            return node.isWell();
         }
     }
 
     /** Whether the cluster has recovered from all faults. */
     boolean isCalm() {
-        return isWhole() && health().isInStep();
-    }
-
-    /** Returns the reply; an empty text if the node has ended. */
-    static String ask(int port, String... words) {
-        try (Connection client = Connection.to(port)) {
-            return client.ask(words).text();
-        } catch (IOException | UncheckedIOException _) {
-            return "";
-        }
+        return isWhole() && new Health(memberPorts()).isInStep();
     }
 
     /** Whether no further step should be taken. */
@@ -238,30 +206,26 @@ final class PlayCluster implements AutoCloseable {
         return true;
     }
 
-    // ---- processes ----
+    // ---- Processes. A thread that holds the monitor of an embedded node keeps other threads from ending it. ----
 
     /** Ends a member, and starts it again after an action. Does nothing if no further step should be taken. */
     void restart(int port, boolean withoutPower, Runnable whileDown) {
-        synchronized (node(port)) {
-            if (!over && !spares.contains(port)) {
-                end(port, withoutPower);
+        synchronized (at(port).embedded()) {
+            if (!over && isMember(at(port))) {
+                at(port).kill(withoutPower);
                 whileDown.run();
                 start(port);
             }
         }
     }
 
-    void end(int port, boolean withoutPower) {
-        machines.of(node(port)).kill(withoutPower);
-    }
-
     /** Starts the node, again and again while its disk is full: it refuses to start then. */
     void start(int port) {
-        disk(port).turnOn();
+        at(port).disk().turnOn();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (true) {
             try {
-                machines.of(node(port)).startOnDiskAsItIs();
+                at(port).startOnDiskAsItIs();
                 return;
             } catch (IllegalStateException failure) {
                 if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - deadline > 0) {
@@ -274,7 +238,7 @@ final class PlayCluster implements AutoCloseable {
 
     /** Runs an action for all members at the same time. */
     void forAllMembers(IntConsumer action) {
-        members().stream().map(port -> CompletableFuture.runAsync(() -> action.accept(port))).toList().forEach(CompletableFuture::join);
+        memberPorts().stream().map(port -> CompletableFuture.runAsync(() -> action.accept(port))).toList().forEach(CompletableFuture::join);
     }
 
     // ---- the end ----
@@ -282,15 +246,15 @@ final class PlayCluster implements AutoCloseable {
     /** Ends all faults. Returns what is wrong if not all nodes serve then. */
     String repair() {
         over = true;
-        ports().forEach(one -> ports().forEach(other -> machines.heal(one, other)));
-        for (EmbeddedNode node : cluster.nodes()) {
-            synchronized (node) {
-                disk(node.port()).full(false);
-                disk(node.port()).syncMs(0);
+        heal();
+        for (JvmNode node : nodes()) {
+            synchronized (node.embedded()) {
+                node.disk().full(false);
+                node.disk().syncMs(0);
             }
         }
         boolean whole = Pause.until(this::isWhole, TimeUnit.SECONDS.toMillis(WHOLE_SECONDS), _ -> Pause.ms(WHOLE_POLL_MS));
-        return whole ? null : "not all nodes serve" + health().views();
+        return whole ? null : "not all nodes serve" + describe();
     }
 
     /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */
@@ -302,15 +266,15 @@ final class PlayCluster implements AutoCloseable {
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                     .dumpThreads(threads.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
         }
-        released.forEach(port -> machines.at(port).kill());
-        cluster.nodes().forEach(EmbeddedNode::stop);
-        Folders.copy(cluster.directory(), folder);
+        released.forEach(Member::kill);
+        embedded().nodes().forEach(EmbeddedNode::stop);
+        Folders.copy(embedded().directory(), folder);
     }
 
     @Override
     public void close() {
         over = true;
-        released.forEach(port -> machines.at(port).kill());
-        cluster.close();
+        released.forEach(Member::kill);
+        super.close();
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Swept;
 import io.granary.node.simulation.Threshold;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -16,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 class ProtocolSweepTest {
 
     private DurableCluster cluster;
-    private DurableNode p1;
-    private DurableNode r1;
+    private JvmNode p1;
+    private JvmNode r1;
     private KeyWriters writers;
 
     private void start(String... directives) {
@@ -37,7 +38,7 @@ class ProtocolSweepTest {
     @Swept(cases = 3)
     void slotMove() throws IOException {
         start();
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         sweep(p1, r1, cluster.p2, r2)
                 .step("the move begins", () -> cluster.beginsMoveTo(cluster.p2))
                 .step("R1 has the deletions", () -> r1.ask("DBSIZE").equals("0"))
@@ -49,7 +50,7 @@ class ProtocolSweepTest {
     @Tag("system")
     void moveKeyByKey() throws IOException {
         start();
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         p1.ask("CLUSTER", "BUMPEPOCH");
         KeyByKeyMove move = new KeyByKeyMove(cluster, p1, cluster.p2);
         sweep(p1, r1, cluster.p2, r2)
@@ -65,10 +66,10 @@ class ProtocolSweepTest {
     void failover() throws IOException {
         start();
         sweep(p1, r1, cluster.p2)
-                .after(() -> cluster.cutOff(p1, true))
+                .after(() -> cluster.isolate(p1))
                 .step("R1 is elected", () -> r1.view().isMine(DurableCluster.SLOT))
                 .step("P1 is reachable", () -> {
-                    cluster.cutOff(p1, false);
+                    cluster.heal(p1);
                     return true;
                 })
                 .play();
@@ -90,7 +91,7 @@ class ProtocolSweepTest {
     void exclusion() throws IOException {
         start("--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
         sweep(p1, r1, cluster.p2)
-                .after(() -> cluster.cutOffMachine(r1, cluster.p3))
+                .after(() -> cluster.isolate(r1, cluster.p3))
                 .step("P1 goes on alone", p1::writesAlone)
                 .step("P1 has acknowledged writes", () -> {
                     writers.burst(2);
@@ -106,11 +107,11 @@ class ProtocolSweepTest {
     void exclusionAgainstElection() throws IOException {
         start("--cluster-replica-exclusion", "yes");
         sweep(p1, r1, cluster.p2)
-                .after(() -> cluster.cutOff(p1, true))
+                .after(() -> cluster.isolate(p1))
                 .step("P1 reaches the voters", () -> {
-                    DurableCluster.awaitLogged("Start of election", Simulation.lines().size());
-                    cluster.cutOff(cluster.p2, false);
-                    cluster.cutOff(cluster.p3, false);
+                    Simulation.awaitLogged("Start of election", Simulation.lines().size());
+                    cluster.heal(cluster.p2);
+                    cluster.heal(cluster.p3);
                     return true;
                 })
                 .step("one side has won", () -> r1.view().isMine(DurableCluster.SLOT) || p1.writesAlone())
@@ -146,7 +147,7 @@ class ProtocolSweepTest {
         List<Threshold> thresholds = List.of(Threshold.SPOOLING, Threshold.SPOOL_BATCH, Threshold.SPOOL_FETCH, Threshold.SPOOL_FILE);
         Simulation.lower(thresholds);
         start();
-        DurableNode second = cluster.newReplica("N", p1);
+        JvmNode second = cluster.newReplica("N", p1);
         sweep(p1, r1, second)
                 .step("the snapshots are slow", () -> p1.accepts("CONFIG", "SET", "rdb-key-save-delay", "2000"))
                 .step("R1 loses its history", () -> r1.accepts("DEBUG", "CHANGE-REPL-ID"))
@@ -191,7 +192,7 @@ class ProtocolSweepTest {
     @Tag("system")
     void addingAReplica() throws IOException {
         start();
-        DurableNode added = cluster.newNode("N");
+        JvmNode added = cluster.newNode("N");
         sweep(p1, r1, added)
                 .repeatedStep("all know N", () -> cluster.joins(added))
                 .repeatedStep("N is a replica", () -> cluster.follows(added, p1))
@@ -216,7 +217,7 @@ class ProtocolSweepTest {
     @Tag("system")
     void addingAPrimary() throws IOException {
         start();
-        DurableNode added = cluster.newNode("N");
+        JvmNode added = cluster.newNode("N");
         sweep(p1, added)
                 .repeatedStep("all know N", () -> cluster.joins(added))
                 .repeatedStep("N has a slot", () -> cluster.movesTo(added))
@@ -228,7 +229,7 @@ class ProtocolSweepTest {
     @Tag("system")
     void removingANode() throws IOException {
         start();
-        DurableNode removed = cluster.newMember("N");
+        JvmNode removed = cluster.newMember("N");
         Sweep sweep = sweep(removed, p1);
         cluster.await("N has a slot", () -> cluster.movesTo(removed));
         sweep.repeatedStep("the slot is back", () -> !cluster.isMember(removed) || cluster.movesTo(p1))
@@ -238,7 +239,7 @@ class ProtocolSweepTest {
                 .play();
     }
 
-    private Sweep sweep(DurableNode... parties) throws IOException {
+    private Sweep sweep(JvmNode... parties) throws IOException {
         cluster.awaitCountedReplicas();
         cluster.await("R1 has its files", () -> hasRewritten(r1));
         writers = new KeyWriters(cluster);
@@ -246,11 +247,11 @@ class ProtocolSweepTest {
     }
 
     private boolean heals() {
-        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        cluster.heal();
         return true;
     }
 
-    private static boolean hasRewritten(DurableNode node) {
+    private static boolean hasRewritten(JvmNode node) {
         String info = node.ask("INFO", "persistence");
         return info.contains("aof_rewrite_in_progress:0") && info.contains("aof_rewrite_scheduled:0");
     }

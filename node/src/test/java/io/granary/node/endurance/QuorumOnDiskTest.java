@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Machines;
-import io.granary.node.trial.Shards;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.node.trial.TrialDisk;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.kit.Connection;
@@ -32,17 +30,16 @@ class QuorumOnDiskTest {
     /** The simulator may stall a thread for so long. */
     private static final int STALL_MS_MAX = 100;
 
-    private final Machines machines = new Machines();
     /** The disks of the machines have only the incremental files, so that a slow one delays no election. These have the other files. */
     private final Map<Integer, TrialDisk> otherDisks = new TreeMap<>();
-    private EmbeddedCluster cluster;
-    private EmbeddedNode primary;
-    private EmbeddedNode replica;
+    private JvmCluster cluster;
+    private JvmNode primary;
+    private JvmNode replica;
     private Connection client;
 
     @BeforeEach
     void start() {
-        cluster = machines.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always",
+        cluster = JvmCluster.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always",
                 "--cluster-write-quorum", "majority", "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
         primary = node(3300, 0);
         replica = node(3300, 1);
@@ -60,18 +57,18 @@ class QuorumOnDiskTest {
 
     @Simulated
     void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() {
-        machines.of(replica).disk().syncMs(SYNC_MS);
+        replica.disk().syncMs(SYNC_MS);
         assertThat(client.cli("SET", "{b}", "last")).isEqualTo("OK");
-        List.of(replica, primary).forEach(node -> machines.of(node).kill(true));
+        List.of(replica, primary).forEach(node -> node.kill(true));
 
-        machines.of(replica).start();
-        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
-        await().untilAsserted(() -> assertThat(PlayCluster.ask(replica.port(), "GET", "{b}")).isEqualTo("last"));
+        replica.start();
+        assertThat(replica.ask("CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().untilAsserted(() -> assertThat(replica.ask("GET", "{b}")).isEqualTo("last"));
     }
 
     @Simulated
     void aReplyWaitsForTheDiskOfTheReplicaAndNoLonger() {
-        machines.of(replica).disk().syncMs(SYNC_MS);
+        replica.disk().syncMs(SYNC_MS);
         Thread others = Thread.startVirtualThread(this::writeWithoutWaiting);
         for (int i = 0; i < 5; i++) {
             // a write may just miss a sync
@@ -82,7 +79,7 @@ class QuorumOnDiskTest {
 
     @Simulated
     void theSettingsOfTheReplicaDecide() {
-        machines.of(replica).disk().syncMs(SYNC_MS);
+        replica.disk().syncMs(SYNC_MS);
         configure(primary, "appendfsync", "no");
         configure(replica, "appendfsync", "always");
         assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
@@ -96,20 +93,20 @@ class QuorumOnDiskTest {
 
     @Simulated
     void aReplicaWithAFullDiskConfirmsNoWrite() {
-        machines.of(replica).disk().full(true);
+        replica.disk().full(true);
         assertThat(client.cli("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
         assertThat(client.cli("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");
 
-        machines.of(replica).disk().full(false);
+        replica.disk().full(false);
         await().until(() -> client.cli("SET", "{b}", "3").equals("OK"));
     }
 
     @Simulated
     void aNewReplicaCountsWhenItsFileHasAllData() {
-        EmbeddedNode added = node(16000, 1);
+        JvmNode added = node(16000, 1);
         otherDisks.get(added.port()).syncMs(SYNC_MS);
-        assertThat(PlayCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
-        await().until(() -> PlayCluster.ask(added.port(), "CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
+        assertThat(added.ask("CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        await().until(() -> added.ask("CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
         Pause.ms(SYNC_MS);
         assertThat(client.cli("INFO", "replication")).contains("connected_slaves:2", "write_quorum_replicas:1");
         assertThat(client.cli("SET", "{b}", "1")).isEqualTo("OK");
@@ -120,27 +117,27 @@ class QuorumOnDiskTest {
     @Simulated
     @Tag("system")
     void aReplicaFromAnotherShardIsNotElectedWithItsOldFiles() {
-        EmbeddedNode added = node(16000, 1);
-        assertThat(PlayCluster.ask(node(16000, 0).port(), "SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");
-        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "REPLICATE", node(16000, 0).id().hex())).isEqualTo("OK");
+        JvmNode added = node(16000, 1);
+        assertThat(node(16000, 0).ask("SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");
+        assertThat(replica.ask("CLUSTER", "REPLICATE", node(16000, 0).id().hex())).isEqualTo("OK");
         configure(added, "rdb-key-save-delay", "10000000");
-        assertThat(PlayCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        assertThat(added.ask("CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
         await().until(() -> keysIn(added, 3300) == 1);
         Pause.ms(2000);
-        List.of(primary, added).forEach(node -> machines.of(node).kill(false));
+        List.of(primary, added).forEach(node -> node.kill(false));
 
         startAgain(added);
         assertThat(keysIn(added, 15495)).isOne();
         startAgain(primary);
-        assertThat(PlayCluster.ask(primary.port(), "GET", "{b}")).isEqualTo("0");
+        assertThat(primary.ask("GET", "{b}")).isEqualTo("0");
     }
 
     @Simulated
     void aPlannedFailoverConfirmsNoWriteBeforeTheSuccessorHasItOnDisk() {
-        machines.of(replica).disk().syncMs(SYNC_MS);
+        replica.disk().syncMs(SYNC_MS);
         Thread.startVirtualThread(() -> {
             Pause.ms(20);
-            PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER");
+            replica.ask("CLUSTER", "FAILOVER");
         });
         assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
         await().until(() -> replica.view().isMine(3300));
@@ -148,8 +145,8 @@ class QuorumOnDiskTest {
 
     @Simulated
     void theTargetOfAMoveTakesTheSlotWhenItsReplicaHasTheKeysOnDisk() {
-        EmbeddedNode target = node(16000, 0);
-        TrialDisk ofReplica = machines.of(node(16000, 1)).disk();
+        JvmNode target = node(16000, 0);
+        TrialDisk ofReplica = node(16000, 1).disk();
         ofReplica.full(true);
         assertThat(client.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex())).isEqualTo("OK");
         Pause.ms(500);
@@ -170,27 +167,26 @@ class QuorumOnDiskTest {
         });
     }
 
-    private EmbeddedNode node(int slot, int rank) {
-        int port = new Shards(cluster).ofSlot(slot).get(rank);
-        return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    private JvmNode node(int slot, int rank) {
+        return cluster.at(cluster.shardOfSlot(slot).get(rank));
     }
 
     /** Returns when the node has had the time for an election. */
-    private void startAgain(EmbeddedNode node) {
-        machines.of(node).start();
+    private void startAgain(JvmNode node) {
+        node.start();
         Pause.ms(5000);
     }
 
-    private static int keysIn(EmbeddedNode node, int slot) {
-        return Integer.parseInt(PlayCluster.ask(node.port(), "CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot)));
+    private static int keysIn(JvmNode node, int slot) {
+        return Integer.parseInt(node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot)));
     }
 
-    private static void awaitCounted(EmbeddedNode primary, int replicas) {
-        await().until(() -> PlayCluster.ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:" + replicas));
+    private static void awaitCounted(JvmNode primary, int replicas) {
+        await().until(() -> primary.ask("INFO", "replication").contains("write_quorum_replicas:" + replicas));
     }
 
-    private static void configure(EmbeddedNode node, String directive, String value) {
-        assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", directive, value)).isEqualTo("OK");
+    private static void configure(JvmNode node, String directive, String value) {
+        assertThat(node.ask("CONFIG", "SET", directive, value)).isEqualTo("OK");
     }
 
     private long msOfWrite() {
@@ -202,7 +198,7 @@ class QuorumOnDiskTest {
     /** Lets the primary ask its replica for new offsets faster than the disk of the replica reaches them. */
     private void writeWithoutWaiting() {
         for (int i = 0; i < 60; i++) {
-            Thread.startVirtualThread(() -> PlayCluster.ask(primary.port(), "INCR", "{b}others"));
+            Thread.startVirtualThread(() -> primary.ask("INCR", "{b}others"));
             Pause.ms(50);
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -18,8 +19,8 @@ class RefusedConnectionsTest {
     private static final int WRITES_MAX = 2000;
 
     private DurableCluster cluster;
-    private DurableNode p1;
-    private DurableNode r1;
+    private JvmNode p1;
+    private JvmNode r1;
 
     @BeforeEach
     void start() {
@@ -73,7 +74,7 @@ class RefusedConnectionsTest {
     /** The new epoch of P1 must not delay the election of R2. */
     @Simulated
     void bothShardsGoOnSoonIfAllProcessesOfAMachineAreKilled() {
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         cluster.awaitCountedReplicas();
         Pause.ms(2000);
         assertThat(cluster.p2.accepts("SET", "{c}", "old")).isTrue();

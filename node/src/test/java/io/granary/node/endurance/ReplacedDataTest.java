@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
@@ -30,27 +31,27 @@ class ReplacedDataTest {
     @Simulated
     void aReplicaThatRestartsBeforeItsFirstSyncIsNotElectedWithTheDataOfItsFormerShard() {
         try (DurableCluster cluster = new DurableCluster(1000)) {
-            DurableNode replica = cluster.newReplica("R1", cluster.p1);
+            JvmNode replica = cluster.newReplica("R1", cluster.p1);
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}", "x".repeat(10_000))).isEqualTo("OK");
             assertThat(cluster.p2.ask("SET", "{c}", "kept")).isEqualTo("OK");
             assertThat(cluster.p2.accepts("CONFIG", "SET", "rdb-key-save-delay", "500000")).isTrue();
             int index = Simulation.lines().size();
             assertThat(cluster.follows(replica, cluster.p2)).isTrue();
-            DurableCluster.awaitLogged("Full resync from master", index);
+            Simulation.awaitLogged("Full resync from master", index);
             Pause.ms(100);
 
             DurableCluster.fail(List.of(cluster.p2, replica), true);
             cluster.startAllBut(List.of());
 
-            cluster.await("the cluster is whole", cluster::isWhole);
+            cluster.awaitWhole();
             assertThat(cluster.p2.ask("GET", "{c}")).isEqualTo("kept");
         }
     }
 
     private static void syncDuring(String snapshot, String success) {
         try (DurableCluster cluster = new DurableCluster(1000)) {
-            DurableNode replica = cluster.newReplica("R1", cluster.p1);
+            JvmNode replica = cluster.newReplica("R1", cluster.p1);
             cluster.awaitCountedReplicas();
             cluster.await("R1 has its files", () -> isIdle(replica));
             for (int i = 0; i < KEYS; i++) {
@@ -64,20 +65,20 @@ class ReplacedDataTest {
             int index = Simulation.lines().size();
             assertThat(cluster.p1.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
             assertThat(cluster.p1.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
-            DurableCluster.awaitLogged("REPLICA sync: Finished with success", index);
+            Simulation.awaitLogged("REPLICA sync: Finished with success", index);
             Pause.ms(MS_TO_FREE);
 
             assertThat(usedMemory(replica)).isLessThan(oneCopy * 5 / 4);
-            DurableCluster.awaitLogged(success, index);
+            Simulation.awaitLogged(success, index);
         }
     }
 
-    private static boolean isIdle(DurableNode node) {
+    private static boolean isIdle(JvmNode node) {
         String info = node.ask("INFO", "persistence");
         return info.contains("aof_rewrite_in_progress:0") && info.contains("aof_rewrite_scheduled:0");
     }
 
-    private static long usedMemory(DurableNode node) {
+    private static long usedMemory(JvmNode node) {
         return Long.parseLong(node.ask("INFO", "memory").replaceFirst("(?s).*?used_memory:(\\d+).*", "$1"));
     }
 }

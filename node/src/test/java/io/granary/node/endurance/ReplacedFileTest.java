@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,8 +27,8 @@ class ReplacedFileTest {
     @TempDir
     private Path backup;
     private DurableCluster cluster;
-    private DurableNode first;
-    private DurableNode second;
+    private JvmNode first;
+    private JvmNode second;
 
     /** Only the backup has the key afterwards. */
     private void start(String... directives) throws IOException {
@@ -99,8 +100,8 @@ class ReplacedFileTest {
         assertThat(unused(second)).isEmpty();
     }
 
-    private void followTheAdvice(String name, DurableNode primary, DurableNode replica) throws IOException {
-        for (DurableNode node : List.of(replica, primary)) {
+    private void followTheAdvice(String name, JvmNode primary, JvmNode replica) throws IOException {
+        for (JvmNode node : List.of(replica, primary)) {
             node.terminate();
             delete(node, RDB);
             delete(node, AOF);
@@ -119,7 +120,7 @@ class ReplacedFileTest {
         cluster.awaitCountedReplicas();
     }
 
-    private static void delete(DurableNode node, String name) {
+    private static void delete(JvmNode node, String name) {
         Folders.delete(node.folder().resolve(name));
     }
 
@@ -129,7 +130,7 @@ class ReplacedFileTest {
         }
     }
 
-    private static List<String> unused(DurableNode node) {
+    private static List<String> unused(JvmNode node) {
         try (Connection client = Connection.to(node.port())) {
             return Reported.in(client.ask("PROBLEMS")).stream().filter(each -> each.code().equals("file-unused")).map(Reported::cause)
                     .toList();

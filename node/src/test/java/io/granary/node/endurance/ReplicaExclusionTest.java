@@ -8,6 +8,7 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,8 +24,8 @@ class ReplicaExclusionTest {
     private static final int GOAL_MS = NODE_TIMEOUT_MS + 1000;
 
     private DurableCluster cluster;
-    private DurableNode p1;
-    private DurableNode r1;
+    private JvmNode p1;
+    private JvmNode r1;
 
     @BeforeEach
     void start() {
@@ -44,13 +45,13 @@ class ReplicaExclusionTest {
     /** The machine has R1 and P2. The write to P1 only waits, and gets no error. */
     @Simulated
     void bothShardsOfALostMachineGoOn() throws IOException {
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         cluster.awaitCountedReplicas();
         KeyWriters writers = new KeyWriters(cluster);
         writers.burst(1);
 
         long cutNanos = System.nanoTime();
-        cluster.cutOffMachine(r1, cluster.p2);
+        cluster.isolate(r1, cluster.p2);
         assertThat(write("new")).isEqualTo("OK");
         assertThat(p1.ask("GET", "{b}")).isEqualTo("new");
         cluster.await("R2 takes a write", () -> r2.accepts("SET", "{c}", "new"));
@@ -73,14 +74,14 @@ class ReplicaExclusionTest {
         assertThat(Simulation.lines().stream().skip(before)).noneMatch(line -> line.toString().contains("stored the in-sync set"));
 
         long cutNanos = System.nanoTime();
-        cluster.cutOff(r1, true);
+        cluster.isolate(r1);
         Pause.ms(NODE_TIMEOUT_MS / 2);
         assertThat(write("new")).isEqualTo("OK");
-        cluster.cutOff(r1, false);
+        cluster.heal(r1);
         assertThat(msSince(cutNanos)).isLessThan(NODE_TIMEOUT_MS / 2 + NODE_TIMEOUT_MS);
         cluster.awaitCountedReplicas();
 
-        cluster.cutOff(r1, true);
+        cluster.isolate(r1);
         Reported.await(() -> Reported.by(p1.port()), ProblemCode.ONE_COPY, Effect.AT_RISK);
     }
 
@@ -124,7 +125,7 @@ class ReplicaExclusionTest {
 
         // R1 may be elected as soon as it is in sync, because the others still regard P1 as failed
         cluster.awaitCountedReplicas();
-        DurableNode owner = p1.view().isMine(DurableCluster.SLOT) ? p1 : r1;
+        JvmNode owner = p1.view().isMine(DurableCluster.SLOT) ? p1 : r1;
         assertThat(owner.ask("GET", "{b}")).isEqualTo("alone");
     }
 
@@ -132,7 +133,7 @@ class ReplicaExclusionTest {
     @Simulated
     void minReplicasToWriteRefusesWritesWithOneCopy() {
         assertThat(p1.accepts("CONFIG", "SET", "min-replicas-to-write", "1")).isTrue();
-        cluster.cutOff(r1, true);
+        cluster.isolate(r1);
         assertThat(write("new")).startsWith("UNCONFIRMED");
         assertThat(write("new")).startsWith("NOREPLICAS");
 
@@ -143,17 +144,17 @@ class ReplicaExclusionTest {
 
     @Simulated
     void zonesKeepsOneReplicaInAnotherZone() {
-        DurableNode second = cluster.newReplica("R1b", p1);
-        for (DurableNode node : List.of(p1, r1, second)) {
+        JvmNode second = cluster.newReplica("R1b", p1);
+        for (JvmNode node : List.of(p1, r1, second)) {
             assertThat(node.accepts("CONFIG", "SET", "availability-zone", node.toString())).isTrue();
         }
         cluster.await("P1 knows the zones", () -> p1.view().replicasOf(p1.id()).stream().noneMatch(node -> node.zone().isEmpty()));
         assertThat(p1.accepts("CONFIG", "SET", "cluster-write-quorum", "zones")).isTrue();
         cluster.awaitCountedReplicas();
 
-        cluster.cutOff(r1, true);
+        cluster.isolate(r1);
         cluster.await("R1 is excluded", () -> write("new").equals("OK") && counted(p1) == 1);
-        cluster.cutOff(second, true);
+        cluster.isolate(second);
         assertThat(write("new")).startsWith("UNCONFIRMED");
         assertThat(counted(p1)).isOne();
     }
@@ -161,13 +162,13 @@ class ReplicaExclusionTest {
     /** The first move waits for the silent replica of its target, and the second one leaves a shard with one copy. */
     @Simulated
     void slotsMoveToAndFromAShardWithOneCopy() throws IOException {
-        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        JvmNode r2 = cluster.newReplica("R2", cluster.p2);
         cluster.awaitCountedReplicas();
         KeyWriters writers = new KeyWriters(cluster);
         writers.trickle();
-        cluster.cutOff(r2, true);
+        cluster.isolate(r2);
 
-        for (DurableNode target : List.of(cluster.p2, p1)) {
+        for (JvmNode target : List.of(cluster.p2, p1)) {
             cluster.await("the move to " + target + " begins", () -> cluster.beginsMoveTo(target));
             cluster.await(target + " takes a write", () -> target.accepts("SET", "{b}", "moved"));
             assertThat(counted(cluster.p2)).isZero();
@@ -177,19 +178,19 @@ class ReplicaExclusionTest {
     }
 
     private void excludeR1() {
-        cluster.cutOff(r1, true);
+        cluster.isolate(r1);
         assertThat(write("alone")).isEqualTo("OK");
     }
 
     private void heal() {
-        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        cluster.heal();
     }
 
     private String write(String value) {
         return p1.ask("SET", "{b}", value);
     }
 
-    private static int counted(DurableNode primary) {
+    private static int counted(JvmNode primary) {
         return Integer.parseInt(primary.ask("INFO", "replication").replaceFirst("(?s).*write_quorum_replicas:(\\d+).*", "$1"));
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.trial.JvmNode;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -25,7 +26,7 @@ enum Shape {
             case WITNESS -> cluster.newMember("W", "--cluster-witness", "yes");
             case TWO_SHARDS -> cluster.newReplica("R2", cluster.p2);
         }
-        List<DurableNode> voters = cluster.nodes().subList(0, VOTERS);
+        List<JvmNode> voters = cluster.nodes().subList(0, VOTERS);
         cluster.await("the voters are named", () -> cluster.p1.setsVoters(voters));
         cluster.awaitCountedReplicas();
         return cluster;

@@ -9,6 +9,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import java.io.IOException;
@@ -74,7 +75,7 @@ final class ShardOfThree implements AutoCloseable {
     }
 
     private static void order(SimulatedServer node, String... command) {
-        assertThat(PlayCluster.ask(node.port(), command)).isEqualTo("OK");
+        assertThat(OneRequest.tryAsk(node.port(), command)).isEqualTo("OK");
     }
 
     Voters voters() {
@@ -168,16 +169,16 @@ final class ShardOfThree implements AutoCloseable {
             if (view.nodes().size() == 1) {
                 order(node, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(otherOwners.getFirst().port()));
             } else if (nodes.contains(node) && view.myself().isPrimary() && !view.isMine(0)) {
-                PlayCluster.ask(node.port(), "CLUSTER", "REPLICATE", primary.toString());
+                OneRequest.tryAsk(node.port(), "CLUSTER", "REPLICATE", primary.toString());
             }
             view.nodes().stream().filter(known -> !present.contains(known.id()) && !known.flags().contains(NodeFlag.HANDSHAKE))
-                    .forEach(lost -> PlayCluster.ask(node.port(), "CLUSTER", "FORGET", lost.id().toString()));
+                    .forEach(lost -> OneRequest.tryAsk(node.port(), "CLUSTER", "FORGET", lost.id().toString()));
         }
     }
 
     /** Whether the node is a replica that may replace its primary. */
     static boolean isInSync(SimulatedServer node) {
-        String info = PlayCluster.ask(node.port(), "INFO", "replication", "promise");
+        String info = OneRequest.tryAsk(node.port(), "INFO", "replication", "promise");
         return info.contains("master_link_status:up") && (info.contains("write_quorum_counted:1") || info.contains("write_quorum:no"));
     }
 

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
@@ -43,7 +43,7 @@ final class Silences {
     void during(int port, Silence silence, Runnable meanwhile) {
         List<Integer> others = cluster.ports().stream().filter(other -> other != port).toList();
         switch (silence) {
-            case PAUSE -> cluster.machines().at(port).pauseWhile(meanwhile);
+            case PAUSE -> cluster.machine(port).pauseWhile(meanwhile);
             case PARTITION -> separate(List.of(port), others, meanwhile);
             case MUTE -> cut(List.of(port), others, meanwhile);
             case DEAF -> cut(others, List.of(port), meanwhile);
@@ -52,7 +52,7 @@ final class Silences {
 
     /** Divides the nodes into two random groups while an action runs. */
     void split(Runnable meanwhile) {
-        List<Integer> nodes = new ArrayList<>(cluster.members());
+        List<Integer> nodes = new ArrayList<>(cluster.memberPorts());
         Collections.shuffle(nodes, ThreadLocalRandom.current());
         int half = nodes.size() / 2;
         Simulation.note("the split separates " + nodes.subList(0, half) + " from the others");
@@ -77,7 +77,7 @@ final class Silences {
         } finally {
             synchronized (cuts) {
                 own.forEach(cuts::remove);
-                own.forEach(each -> cluster.machines().heal(each.from(), each.to()));
+                own.forEach(each -> cluster.heal(each.from(), each.to()));
                 cuts.forEach(this::apply);
             }
         }
@@ -85,7 +85,7 @@ final class Silences {
 
     private void apply(Direction cut) {
         if (!cluster.isOver()) {
-            cluster.machines().cutOneWay(cut.from(), cut.to());
+            cluster.cutOneWay(cut.from(), cut.to());
         }
     }
 
@@ -97,12 +97,12 @@ final class Silences {
      */
     String replacePrimary(int slot, Silence silence) {
         if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.healthOfShards().isReplaceable())) {
-            return "not all replicas may stand for election" + cluster.health().views();
+            return "not all replicas may stand for election" + cluster.describe();
         }
         int before = elections();
         untilReplaced(view -> view.isMine(slot), silence, PlayCluster.WHOLE_SECONDS);
         return elections() > before ? null
-                : "no replica has replaced the primary of slot " + slot + " during a " + silence + cluster.health().views();
+                : "no replica has replaced the primary of slot " + slot + " during a " + silence + cluster.describe();
     }
 
     void untilReplaced(int slot, Silence silence) {
@@ -140,19 +140,20 @@ final class Silences {
     }
 
     private void forceNow(int replica, Silence silence) {
-        List<Integer> shard = cluster.shards().ofNode(replica);
+        List<Integer> shard = cluster.shardOfNode(replica);
         // with a quorum, one of two replicas may lack an acknowledged write, and so may one that is excluded
         boolean mayLack = (cluster.conditions().course().hasQuorum() && shard.size() > 2) || cluster.conditions().excludesReplicas();
         if (shard.size() < 2 || shard.getFirst() == replica || mayLack) {
             return;
         }
         ClusterView old;
-        synchronized (cluster.node(replica)) {
-            old = new Health(shard).isInStep() ? cluster.shards().viewOfPrimary(shard.getFirst()) : null;
+        synchronized (cluster.at(replica).embedded()) {
+            old = !new Health(shard).isInStep() ? null
+                    : cluster.viewsOfPrimaries().filter(view -> view.myself().knownPort() == shard.getFirst()).findFirst().orElse(null);
             if (old == null) {
                 return;
             }
-            ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+            tryAsk(replica, "CLUSTER", "FAILOVER", "FORCE");
         }
         during(shard.getFirst(), silence, () -> awaitSuccessor(old, FORCED_SECONDS_MAX));
     }

@@ -1,5 +1,6 @@
 package io.granary.node.endurance;
 
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
@@ -64,8 +65,8 @@ final class Situations {
 
     /** Notes the work that nodes count but do not log. */
     static void noteWork(PlayCluster cluster) {
-        for (int port : cluster.members()) {
-            String stats = PlayCluster.ask(port, "INFO", "stats");
+        for (int port : cluster.memberPorts()) {
+            String stats = OneRequest.tryAsk(port, "INFO", "stats");
             WORK.forEach((field, text) -> Health.numbers(stats, "\n" + field + ":").filter(count -> count > 0)
                     .forEach(count -> Simulation.note(port + " " + text + ": " + count)));
         }

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.HandOvers;
@@ -31,7 +31,7 @@ record SlotMoves(PlayCluster cluster) {
      */
     void some(int port, int preferredSlot, boolean andBack) {
         List<Integer> slots = cluster.usedSlots().stream().sorted(Comparator.comparing(slot -> slot != preferredSlot)).toList();
-        String nodes = ask(port, "CLUSTER", "NODES");
+        String nodes = tryAsk(port, "CLUSTER", "NODES");
         List<String> others = nodes.lines().filter(line -> line.contains("master") && !line.contains("myself")).toList();
         if (slots.isEmpty() || others.isEmpty()) {
             return;
@@ -56,7 +56,7 @@ record SlotMoves(PlayCluster cluster) {
     /** Asks a node to move a slot and some that follow it. Returns whether it does. */
     boolean from(int slot, int source, String target) {
         int first = Math.min(slot, Slot.COUNT - MOVED_SLOTS);
-        return ask(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(first), Integer.toString(first + MOVED_SLOTS - 1),
+        return tryAsk(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(first), Integer.toString(first + MOVED_SLOTS - 1),
                 "NODE", target).equals("OK");
     }
 
@@ -72,7 +72,7 @@ record SlotMoves(PlayCluster cluster) {
     }
 
     private boolean anyIsRunning() {
-        return cluster.members().stream().anyMatch(SlotMoves::isRunningAt)
+        return cluster.memberPorts().stream().anyMatch(SlotMoves::isRunningAt)
                 || cluster.runningViews().anyMatch(view -> !view.handOvers().equals(HandOvers.NONE));
     }
 
@@ -97,6 +97,6 @@ record SlotMoves(PlayCluster cluster) {
         source.ranges().stream().filter(range -> source.isMine(range.first()))
                 .forEach(range -> words.addAll(List.of(Integer.toString(range.first()), Integer.toString(range.last()))));
         words.addAll(List.of("NODE", target));
-        ask(source.myself().knownPort(), words.toArray(String[]::new));
+        tryAsk(source.myself().knownPort(), words.toArray(String[]::new));
     }
 }

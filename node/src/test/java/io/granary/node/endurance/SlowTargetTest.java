@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 
@@ -45,7 +46,7 @@ class SlowTargetTest {
 
             cluster.moveUntil(cluster.p2, PAUSED);
             stall(cluster.p2, 1500);
-            DurableCluster.awaitLogged(PAUSED, Simulation.lines().size());
+            Simulation.awaitLogged(PAUSED, Simulation.lines().size());
             stall(cluster.p2, 1500);
 
             cluster.await("the slot has moved", () -> cluster.p2.ask("GET", "{b}").equals("1"));
@@ -82,7 +83,7 @@ class SlowTargetTest {
         }
     }
 
-    private static void stall(DurableNode node, int ms) {
+    private static void stall(JvmNode node, int ms) {
         assertThat(node.host().pause()).isTrue();
         Pause.ms(ms);
         node.host().resume();

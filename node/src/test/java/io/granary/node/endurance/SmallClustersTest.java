@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.Slot;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,10 +65,10 @@ class SmallClustersTest {
     @Simulated
     void oneShardOutlivesEachLink() throws IOException {
         start(Shape.ONE_SHARD);
-        List<DurableNode> nodes = cluster.nodes();
+        List<JvmNode> nodes = cluster.nodes();
         for (int i = 0; i < nodes.size(); i++) {
-            DurableNode one = nodes.get(i);
-            DurableNode other = nodes.get((i + 1) % nodes.size());
+            JvmNode one = nodes.get(i);
+            JvmNode other = nodes.get((i + 1) % nodes.size());
             one.host().cutTowards(other.host());
             other.host().cutTowards(one.host());
             cluster.await(one + " misses " + other, () -> !one.view().reaches(other.id()));
@@ -80,11 +81,11 @@ class SmallClustersTest {
     @Simulated
     void allThreeVolumesAreReplacedInTurn() throws IOException {
         start(Shape.ONE_SHARD);
-        for (DurableNode old : cluster.nodes()) {
+        for (JvmNode old : cluster.nodes()) {
             old.kill(true);
             awaitWritesAt(cluster.running());
             cluster.await("all forget " + old, () -> cluster.forgets(old));
-            DurableNode fresh = cluster.newReplica(old + "-new", cluster.owner());
+            JvmNode fresh = cluster.newReplica(old + "-new", cluster.owner());
             cluster.await(fresh + " votes", () -> fresh.setsVoters(cluster.running()));
             cluster.awaitCountedReplicas();
             writers.writeToEachSlot();
@@ -95,26 +96,26 @@ class SmallClustersTest {
     @Simulated
     void oneShardGrowsToFourAndBack() throws IOException {
         start(Shape.ONE_SHARD);
-        List<DurableNode> added = new ArrayList<>();
+        List<JvmNode> added = new ArrayList<>();
         for (int shard = 1; shard < GROWN_SHARDS; shard++) {
             added.add(cluster.newMember("P" + (shard + 1)));
             move(shard, cluster.p1, added.getLast());
         }
         assertThat(cluster.p1.view().size()).isEqualTo(GROWN_SHARDS);
-        lose(cluster.p1, DurableNode::kill, AFTER_KILL);
+        lose(cluster.p1, JvmNode::kill, AFTER_KILL);
         for (int shard = 1; shard < GROWN_SHARDS; shard++) {
-            DurableNode leaver = added.get(shard - 1);
+            JvmNode leaver = added.get(shard - 1);
             move(shard, leaver, cluster.owner());
             leaver.kill();
             cluster.await("all forget " + leaver, () -> cluster.forgets(leaver));
         }
         cluster.awaitCountedReplicas();
         assertThat(cluster.p1.view().size()).isOne();
-        lose(cluster.owner(), DurableNode::kill, AFTER_KILL);
+        lose(cluster.owner(), JvmNode::kill, AFTER_KILL);
         check();
     }
 
-    private void move(int share, DurableNode source, DurableNode target) {
+    private void move(int share, JvmNode source, JvmNode target) {
         int first = Slot.COUNT * share / GROWN_SHARDS;
         int last = first + Slot.COUNT / GROWN_SHARDS - 1;
         cluster.await("the move begins", () -> source.accepts(
@@ -125,13 +126,13 @@ class SmallClustersTest {
 
     private void loseEachNode(Shape shape) throws IOException {
         start(shape);
-        cluster.nodes().forEach(node -> lose(node, DurableNode::kill, AFTER_KILL));
-        cluster.nodes().forEach(node -> lose(node, lost -> cluster.cutOff(lost, true), AFTER_SILENCE));
+        cluster.nodes().forEach(node -> lose(node, JvmNode::kill, AFTER_KILL));
+        cluster.nodes().forEach(node -> lose(node, lost -> cluster.isolate(lost), AFTER_SILENCE));
         cluster.nodes().forEach(node -> lose(node, lost -> DurableCluster.reject(lost, cluster.nodes()), AFTER_SILENCE));
         check();
     }
 
-    private void lose(DurableNode node, Consumer<DurableNode> fault, Duration limit) {
+    private void lose(JvmNode node, Consumer<JvmNode> fault, Duration limit) {
         // a voter that has just started does not vote yet
         Pause.ms(NODE_TIMEOUT_MS);
         writers.writeToEachSlot();
@@ -147,14 +148,14 @@ class SmallClustersTest {
     }
 
     /** The two keys belong to the first and the last shard. */
-    private void awaitWritesAt(List<DurableNode> nodes) {
+    private void awaitWritesAt(List<JvmNode> nodes) {
         for (String key : List.of("{b}probe", "{a}probe")) {
             cluster.await("a node takes " + key, () -> nodes.stream().anyMatch(node -> node.accepts("SET", key, "1")));
         }
     }
 
     private void recover() {
-        cluster.connect(cluster.nodes());
+        cluster.heal();
         cluster.awaitCountedReplicas();
     }
 }

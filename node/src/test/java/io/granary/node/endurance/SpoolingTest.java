@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -21,8 +22,8 @@ class SpoolingTest {
     private static final int DATA_BYTES = KEYS * VALUE_BYTES;
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode replica;
+    private JvmNode primary;
+    private JvmNode replica;
 
     @BeforeEach
     void start() {
@@ -30,7 +31,7 @@ class SpoolingTest {
                 "--rdbcompression", "no", "--repl-timeout", "600");
         primary = cluster.p1;
         replica = cluster.newReplica("R1", primary);
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         cluster.await("P1 takes a write", () -> primary.accepts("SET", "{b}0", ""));
         overwrite("a");
         awaitEqualReplica();
@@ -108,7 +109,7 @@ class SpoolingTest {
     void aFullDiskCostsOnlyAFullSync() {
         primary.disk().full(true);
         stallReplica();
-        DurableCluster.awaitLogged("stay in memory: the disk has 0B free", 0);
+        Simulation.awaitLogged("stay in memory: the disk has 0B free", 0);
         assertFullSyncsAfterStall(1);
     }
 
@@ -124,7 +125,7 @@ class SpoolingTest {
     void aDiskThatFillsUpEndsTheLinkOfAStalledReplica() {
         stallReplica();
         primary.disk().full(true);
-        DurableCluster.awaitLogged("the bytes that waited on disk were given up", 0);
+        Simulation.awaitLogged("the bytes that waited on disk were given up", 0);
         assertFullSyncsAfterStall(1);
     }
 
@@ -170,7 +171,7 @@ class SpoolingTest {
         primary.disk().hang(true);
         overwrite("b");
         primary.disk().recover();
-        DurableCluster.awaitLogged("no memory is left for what writers change", 0);
+        Simulation.awaitLogged("no memory is left for what writers change", 0);
         cluster.await("the save has failed", () -> primary.ask("INFO", "persistence").contains("rdb_last_bgsave_status:err"));
         // a replica that was behind at the peak has given way, too, and needs a snapshot
         configure("rdb-key-save-delay", "0");
@@ -187,7 +188,7 @@ class SpoolingTest {
         assertThat(primary.ask("BGSAVE")).contains("started");
         change(i -> new String[] {"LSET", "{b}list", Integer.toString(i), "b".repeat(VALUE_BYTES)});
         assertThat(figure("repl_throttled_ms")).isPositive();
-        DurableCluster.awaitLogged("no memory is left for what writers change", 0);
+        Simulation.awaitLogged("no memory is left for what writers change", 0);
     }
 
     /** The records go to one spool. The changes are held back in another one, and must follow them in their order. */
@@ -219,7 +220,7 @@ class SpoolingTest {
         primary.disk().full(false);
         int line = Simulation.lines().size();
         cluster.p2.host().resume();
-        DurableCluster.awaitLogged("Message: the bytes that waited on disk were given up", line);
+        Simulation.awaitLogged("Message: the bytes that waited on disk were given up", line);
         assertThat(primary.ask("DBSIZE")).isEqualTo(Integer.toString(KEYS));
     }
 }

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Machines;
-import io.granary.node.trial.Shards;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -26,30 +25,29 @@ class StartWithoutFilesTest {
 
     @Simulated
     void aFormerPrimaryThatBecomesAReplicaBeforeItsFirstBaseFileStarts() throws IOException {
-        Machines machines = new Machines();
         ClusterPlan plan = ClusterPlan.of(3, 1, "--appendonly", "yes", "--logfile", "log");
-        try (EmbeddedCluster cluster = machines.start(plan, (_, disk) -> watched(disk))) {
-            EmbeddedNode former = cluster.node(0);
-            assertThat(PlayCluster.ask(former.port(), "SET", "{b}", "1")).isEqualTo("OK");
-            int successor = new Shards(cluster).ofSlot(3300).getLast();
-            await().until(() -> PlayCluster.ask(successor, "DBSIZE").equals("1"));
-            machines.of(former).kill(false);
-            await().until(() -> PlayCluster.ask(successor, "GET", "{b}").equals("1"));
+        try (JvmCluster cluster = JvmCluster.start(plan, (_, disk) -> watched(disk))) {
+            JvmNode former = cluster.node(0);
+            assertThat(former.ask("SET", "{b}", "1")).isEqualTo("OK");
+            int successor = cluster.shardOfSlot(3300).getLast();
+            await().until(() -> OneRequest.tryAsk(successor, "DBSIZE").equals("1"));
+            former.kill(false);
+            await().until(() -> OneRequest.tryAsk(successor, "GET", "{b}").equals("1"));
 
-            Path files = cluster.directory().resolve(Integer.toString(former.port())).resolve("appendonlydir");
+            Path files = former.folder().resolve("appendonlydir");
             Files.move(files, files.resolveSibling("lost"));
-            List<Integer> others = cluster.nodes().stream().filter(node -> node != former).map(EmbeddedNode::port).toList();
-            others.forEach(other -> machines.cutOneWay(other, former.port()));
+            List<Integer> others = cluster.nodes().stream().filter(node -> node != former).map(JvmNode::port).toList();
+            others.forEach(other -> cluster.cutOneWay(other, former.port()));
             beforeAppend = () -> {
                 beforeAppend = () -> { };
-                others.forEach(other -> machines.heal(other, former.port()));
+                others.forEach(other -> cluster.heal(other, former.port()));
                 await().pollInterval(Duration.ofMillis(1))
-                        .until(() -> PlayCluster.ask(former.port(), "INFO", "replication").contains("role:slave"));
+                        .until(() -> former.ask("INFO", "replication").contains("role:slave"));
             };
-            machines.of(former).start();
+            former.start();
 
-            await().until(() -> PlayCluster.ask(former.port(), "DBSIZE").equals("1"));
-            await().untilAsserted(() -> assertThat(PlayCluster.ask(former.port(), "INFO", "persistence"))
+            await().until(() -> former.ask("DBSIZE").equals("1"));
+            await().untilAsserted(() -> assertThat(former.ask("INFO", "persistence"))
                     .contains("aof_rewrite_in_progress:0", "aof_last_bgrewrite_status:ok"));
         }
     }

@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ final class Sweep {
 
     private final DurableCluster cluster;
     private final KeyWriters writers;
-    private final List<DurableNode> parties;
+    private final List<JvmNode> parties;
     private final List<Outage> outages;
     /** Takes the steps. The outage ends it, so that no command arrives later, when it is no longer right. */
     private final Host operator = Simulation.newHost("operator");
@@ -36,7 +37,7 @@ final class Sweep {
     private record Step(String name, BooleanSupplier attempt, boolean repeated) {}
 
     /** @param parties the nodes that take part in the protocol */
-    Sweep(DurableCluster cluster, KeyWriters writers, DurableNode... parties) {
+    Sweep(DurableCluster cluster, KeyWriters writers, JvmNode... parties) {
         this.cluster = cluster;
         this.writers = writers;
         this.parties = List.of(parties);
@@ -72,7 +73,7 @@ final class Sweep {
         writers.burst(2);
         cause.run();
         ProtocolMoments moments = new ProtocolMoments(
-                Stream.concat(Stream.of(operator), parties.stream().map(DurableNode::host))
+                Stream.concat(Stream.of(operator), parties.stream().map(JvmNode::host))
                         .collect(Collectors.toMap(host -> host, Host::name)));
         operator.run(() -> Thread.startVirtualThread(this::takeSteps));
         moments.awaitCase(outages).ifPresent(this::suffer);
@@ -85,7 +86,7 @@ final class Sweep {
             cluster.await(step.name, step.attempt);
             Simulation.note(step.name);
         }
-        cluster.await("the cluster is whole", cluster::isWhole);
+        cluster.awaitWhole();
         ProtocolMoments.noteEnd();
     }
 
@@ -102,7 +103,7 @@ final class Sweep {
             writers.burst(2);
             DurableCluster.fail(outage.second(), outage.withoutPower());
         }
-        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        cluster.heal();
         Pause.ms(DOWN_MS);
         cluster.startAllBut(outage.late());
         writers.trickle();

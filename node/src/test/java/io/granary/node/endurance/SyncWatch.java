@@ -41,7 +41,7 @@ record SyncWatch(PlayCluster cluster) {
     private String compare(int replica) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             Pause.ms(BETWEEN_ATTEMPTS_MS);
-            List<Integer> shard = cluster.shards().ofNode(replica);
+            List<Integer> shard = cluster.shardOfNode(replica);
             if (shard.isEmpty() || shard.getFirst() == replica) {
                 continue;
             }

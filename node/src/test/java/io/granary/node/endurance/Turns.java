@@ -41,7 +41,7 @@ final class Turns {
     /** For a step that is alone. Without further faults, the cluster has to recover. */
     void awaitCalm() {
         if (!cluster.await(PlayCluster.WHOLE_SECONDS, cluster::isCalm) && !cluster.isOver()) {
-            throw new IllegalStateException("the cluster does not recover" + cluster.health().views());
+            throw new IllegalStateException("the cluster does not recover" + cluster.describe());
         }
     }
 
@@ -49,7 +49,7 @@ final class Turns {
     void awaitEarlierOrders() {
         FailoverOrders.awaitEnd();
         if (!new SlotMoves(cluster).awaitEnd()) {
-            throw new IllegalStateException("a slot move does not end" + cluster.health().views());
+            throw new IllegalStateException("a slot move does not end" + cluster.describe());
         }
         awaitCalm();
     }

@@ -8,6 +8,7 @@ import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.FolderCopy;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -24,9 +25,9 @@ class TwoOfThreeTest {
     private static final String[] IN_MEMORY = {"--appendonly", "no"};
 
     private DurableCluster cluster;
-    private DurableNode primary;
-    private DurableNode replica;
-    private DurableNode third;
+    private JvmNode primary;
+    private JvmNode replica;
+    private JvmNode third;
     private KeyWriters writers;
 
     private void start(Shape shape, String... directives) throws IOException {
@@ -80,7 +81,7 @@ class TwoOfThreeTest {
         writers.burst(2);
         writers.stop();
         primary.kill(true);
-        cluster.cutOff(primary, false);
+        cluster.heal(primary);
         startAndServe(primary);
         assertThat(cluster.owner()).isSameAs(primary);
         requireAllWrites();
@@ -89,12 +90,12 @@ class TwoOfThreeTest {
     @Simulated
     void anExcludedReplicaDoesNotStandIn() throws IOException {
         start(Shape.ONE_SHARD);
-        cluster.cutOff(replica, true);
+        cluster.isolate(replica);
         awaitCounted(1);
         writers.writeToEachSlot();
         DurableCluster.fail(List.of(primary, third), true);
         primary.loseData();
-        cluster.cutOff(replica, false);
+        cluster.heal(replica);
         startAndWait();
     }
 
@@ -102,12 +103,12 @@ class TwoOfThreeTest {
     @Simulated
     void aReplicaDoesNotStandInWhileTheDeadOneCounts() throws IOException {
         start(Shape.ONE_SHARD);
-        cluster.cutOff(replica, true);
+        cluster.isolate(replica);
         writers.writeToEachSlot();
         assertThat(primary.ask("INFO", "replication")).contains("write_quorum_replicas:2");
         DurableCluster.fail(List.of(primary, third), true);
         primary.loseData();
-        cluster.cutOff(replica, false);
+        cluster.heal(replica);
         startAndWait();
     }
 
@@ -119,7 +120,7 @@ class TwoOfThreeTest {
         replica.disk().syncMs(500);
         int index = Simulation.lines().size();
         Thread shutdown = Thread.startVirtualThread(replica::terminate);
-        DurableCluster.awaitLogged("Saving the final RDB snapshot", index);
+        Simulation.awaitLogged("Saving the final RDB snapshot", index);
         Pause.ms(100);
 
         assertThat(primary.accepts("SET", "{b}late", "1")).isFalse();
@@ -189,7 +190,7 @@ class TwoOfThreeTest {
     }
 
     /** Restarts the primary, then its successor, and then the replica. */
-    private void restartInTurnWithout(DurableNode dead) throws IOException {
+    private void restartInTurnWithout(JvmNode dead) throws IOException {
         lose(dead);
         restart(cluster.owner(), false);
         restart(cluster.owner(), true);
@@ -197,17 +198,17 @@ class TwoOfThreeTest {
         requireAllWrites();
     }
 
-    private void lose(DurableNode dead) {
+    private void lose(JvmNode dead) {
         dead.kill(true);
         cluster.awaitAbsenceOf(List.of(dead));
         awaitCounted(1);
         writers.writeToEachSlot();
     }
 
-    private void restart(DurableNode node, boolean withoutPower) throws IOException {
+    private void restart(JvmNode node, boolean withoutPower) throws IOException {
         node.kill(withoutPower);
         startAndServe(node);
-        cluster.await("both nodes have the data", () -> cluster.running().stream().allMatch(DurableNode::isInSync));
+        cluster.await("both nodes have the data", () -> cluster.running().stream().allMatch(JvmNode::isInSync));
         awaitCounted(1);
         writers.check();
     }
@@ -217,7 +218,7 @@ class TwoOfThreeTest {
                 () -> cluster.owner().ask("INFO", "replication").contains("write_quorum_replicas:" + replicas));
     }
 
-    private void startAndServe(DurableNode node) {
+    private void startAndServe(JvmNode node) {
         node.start();
         long startNanos = System.nanoTime();
         writers.writeToEachSlot();

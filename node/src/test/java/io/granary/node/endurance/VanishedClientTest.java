@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Machines;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,16 +28,15 @@ class VanishedClientTest {
             "BLPOP list 0", "BRPOP list 0", "BLMOVE list taken LEFT LEFT 0", "BLMPOP 0 1 list LEFT", "BZPOPMIN set 0", "BZMPOP 0 1 set MAX",
             "XREADGROUP GROUP workers one BLOCK 0 NOACK STREAMS stream >");
 
-    private final Machines machines = new Machines();
     private final List<Connection> workers = new ArrayList<>();
-    private EmbeddedCluster cluster;
-    private EmbeddedNode entrance;
+    private JvmCluster cluster;
+    private JvmNode entrance;
     /** A client at the owner. */
     private Connection producer;
 
     @BeforeEach
     void start() {
-        cluster = machines.start(ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"));
+        cluster = JvmCluster.start(ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"));
         entrance = cluster.nodes().getLast();
         producer = Connection.raw(openPort(cluster.node(0)));
         assertThat(producer.cli("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM")).isEqualTo("OK");
@@ -60,34 +58,34 @@ class VanishedClientTest {
 
     @Simulated
     void theClientsOfANodeThatStaysAwayGetNoJob() {
-        machines.of(entrance).kill(true);
+        entrance.kill(true);
         Pause.ms(2 * NODE_TIMEOUT_MS);
         assertThatJobsStay();
     }
 
     @Simulated
     void theClientsOfANodeThatIsBackBeforeItsFailureIsKnownGetNoJob() {
-        machines.of(entrance).kill(true);
+        entrance.kill(true);
         Pause.ms(1500);
-        machines.of(entrance).start();
+        entrance.start();
         Pause.ms(500);
         assertThatJobsStay();
     }
 
     @Simulated
     void theClientsOfOtherNodesGoOnWaiting() {
-        EmbeddedNode other = cluster.node(4);
-        machines.of(other).kill(true);
+        JvmNode other = cluster.node(4);
+        other.kill(true);
         Pause.ms(2 * NODE_TIMEOUT_MS);
-        machines.of(other).start();
+        other.start();
         Pause.ms(2000);
         assertThat(producer.cli("RPUSH", "list", "job")).isEqualTo("(integer) 1");
         assertThat(producer.cli("INFO", "clients")).contains("blocked_clients:" + (WAITS.size() - 1));
     }
 
-    private static int openPort(EmbeddedNode node) {
+    private static int openPort(JvmNode node) {
         int port = NodePorts.next();
-        assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+        assertThat(node.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
         return port;
     }
 

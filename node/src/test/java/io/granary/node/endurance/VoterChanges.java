@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.PlayCluster.ask;
+import static io.granary.node.kit.OneRequest.tryAsk;
+import static io.granary.node.trial.JvmNode.votersCommand;
 
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Stream;
 
 /** An operator who changes the voters of a play. */
 record VoterChanges(PlayCluster cluster) {
@@ -28,16 +28,10 @@ record VoterChanges(PlayCluster cluster) {
         };
     }
 
-    /** The command that sets these voters, or the owners of slots if there are none. */
-    static String[] command(List<NodeId> voters) {
-        return Stream.concat(Stream.of("CLUSTER", "VOTERS", voters.isEmpty() ? "OWNERS" : "SET"), voters.stream().map(NodeId::hex))
-                .toArray(String[]::new);
-    }
-
     /** Asks a node for any list. Faults and other changes may make this fail. */
     void any(int port) {
-        String[] command = command(some(SIZES.get(ThreadLocalRandom.current().nextInt(SIZES.size())), List.of()));
-        Simulation.note(String.join(" ", command) + ": " + ask(port, command));
+        String[] command = votersCommand(some(SIZES.get(ThreadLocalRandom.current().nextInt(SIZES.size())), List.of()));
+        Simulation.note(String.join(" ", command) + ": " + tryAsk(port, command));
     }
 
     /** Names the first voters. */
@@ -62,8 +56,8 @@ record VoterChanges(PlayCluster cluster) {
 
     private void require(List<NodeId> voters) {
         int port = cluster.runningViews().findFirst().orElseThrow().myself().knownPort();
-        if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> ask(port, command(voters)).equals("OK") && cluster.agreesOnVoters())) {
-            throw new IllegalStateException("the voters do not change: " + ask(port, command(voters)) + cluster.health().views());
+        if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> tryAsk(port, votersCommand(voters)).equals("OK") && cluster.agreesOnVoters())) {
+            throw new IllegalStateException("the voters do not change: " + tryAsk(port, votersCommand(voters)) + cluster.describe());
         }
     }
 }

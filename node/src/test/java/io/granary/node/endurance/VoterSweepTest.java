@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.simulation.Swept;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,8 @@ class VoterSweepTest {
 
     private final List<String> brokenRules = new ArrayList<>();
     private DurableCluster cluster;
-    private DurableNode p1;
-    private DurableNode r1;
+    private JvmNode p1;
+    private JvmNode r1;
     private KeyWriters writers;
 
     private void start(Shape shape) throws IOException {
@@ -36,9 +37,9 @@ class VoterSweepTest {
     @Swept(seeds = 1)
     void failoverInOneShard() throws IOException {
         start(Shape.ONE_SHARD);
-        DurableNode r2 = node("R2");
+        JvmNode r2 = node("R2");
         sweep(p1, r1, r2)
-                .after(() -> cluster.cutOff(p1, true))
+                .after(() -> cluster.isolate(p1))
                 .step("a replica is elected", () -> r1.view().isMine(DurableCluster.SLOT) || r2.view().isMine(DurableCluster.SLOT))
                 .step("all are reachable", this::heals)
                 .play();
@@ -48,7 +49,7 @@ class VoterSweepTest {
     void exclusionWithAWitness() throws IOException {
         start(Shape.WITNESS);
         sweep(p1, r1, node("W"))
-                .after(() -> cluster.cutOff(r1, true))
+                .after(() -> cluster.isolate(r1))
                 .step("P1 goes on alone", p1::writesAlone)
                 .step("P1 has acknowledged writes", () -> {
                     writers.burst(2);
@@ -62,7 +63,7 @@ class VoterSweepTest {
     @Swept(seeds = 1)
     void twoRivalLists() throws IOException {
         start(Shape.ONE_SHARD);
-        DurableNode r2 = node("R2");
+        JvmNode r2 = node("R2");
         sweep(r1, r2)
                 .after(() -> Thread.startVirtualThread(() -> r2.setsVoters(List.of(r2))))
                 .step("the list of R1 holds", () -> r1.setsVoters(List.of(p1, r1)))
@@ -72,7 +73,7 @@ class VoterSweepTest {
     @Swept(seeds = 1)
     void toTheOwnersAndBackDuringSlotMoves() throws IOException {
         start(Shape.TWO_SHARDS);
-        DurableNode p2 = cluster.p2;
+        JvmNode p2 = cluster.p2;
         sweep(p1, p2)
                 .step("the move begins", () -> cluster.beginsMoveTo(p2))
                 .step("the owners vote", () -> p1.setsVoters(List.of()))
@@ -81,16 +82,16 @@ class VoterSweepTest {
                 .play();
     }
 
-    private Sweep sweep(DurableNode... parties) {
+    private Sweep sweep(JvmNode... parties) {
         return new Sweep(cluster, writers, parties);
     }
 
-    private DurableNode node(String name) {
+    private JvmNode node(String name) {
         return cluster.nodes().stream().filter(node -> node.toString().equals(name)).findFirst().orElseThrow();
     }
 
     private boolean heals() {
-        cluster.connect(cluster.nodes());
+        cluster.heal();
         return true;
     }
 }

@@ -4,6 +4,8 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 
 /** Sends one request on a connection of its own. */
 public final class OneRequest {
@@ -23,6 +25,15 @@ public final class OneRequest {
 
     public static String ask(EmbeddedNode node, String... words) {
         return ask(node.port(), words);
+    }
+
+    /** As {@link #ask}, but returns an empty text if the node does not answer. */
+    public static String tryAsk(int port, String... words) {
+        try (Connection client = Connection.to(port)) {
+            return client.ask(words).text();
+        } catch (IOException | UncheckedIOException _) {
+            return "";
+        }
     }
 
     /** The reply as redis-cli would print it. */

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,8 +25,6 @@ class LaterHistoryTest {
     /** Belongs to the first shard. */
     private static final String KEY = "{b}";
 
-    private final Cuts cuts = new Cuts();
-
     @Simulated
     void theSuccessorLeadsAgainIfTheOldPrimaryStillRuns() throws IOException {
         requireLastWrite(false);
@@ -38,14 +36,14 @@ class LaterHistoryTest {
     }
 
     private void requireLastWrite(boolean bothCrash) throws IOException {
-        try (EmbeddedCluster cluster = cuts.start(
-                "--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000")) {
-            EmbeddedNode old = cluster.node(0);
-            EmbeddedNode successor = cluster.node(3);
+        try (JvmCluster cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, "--appendonly", "yes",
+                "--appendfsync", "always", "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"))) {
+            JvmNode old = cluster.node(0);
+            JvmNode successor = cluster.node(3);
             set(old, "first");
-            await().until(() -> ask(old, "INFO", "replication").contains("write_quorum_replicas:1"));
+            await().until(() -> ask(old.port(), "INFO", "replication").contains("write_quorum_replicas:1"));
             set(old, "second");
-            cuts.isolate(old);
+            cluster.isolate(old);
             try (Socket unanswered = new Socket(InetAddress.getLoopbackAddress(), old.port())) {
                 unanswered.getOutputStream().write(("SET " + KEY + " " + "x".repeat(10_000) + "\r\n").getBytes(US_ASCII));
                 await().until(() -> successor.view().isMine(0));
@@ -53,25 +51,25 @@ class LaterHistoryTest {
             }
             assertThat(offset(old)).isGreaterThan(offset(successor));
 
-            successor.stop();
+            successor.embedded().stop();
             if (bothCrash) {
-                old.stop();
+                old.embedded().stop();
                 old.start();
             }
             successor.start();
-            cuts.heal();
+            cluster.heal();
 
             await().until(() -> old.isInSync() || successor.isInSync());
-            cluster.awaitOk();
-            assertThat(ask(successor, "GET", KEY)).isEqualTo("acknowledged");
+            cluster.embedded().awaitOk();
+            assertThat(ask(successor.port(), "GET", KEY)).isEqualTo("acknowledged");
         }
     }
 
-    private static void set(EmbeddedNode node, String value) {
-        await().until(() -> ask(node, "SET", KEY, value).equals("OK"));
+    private static void set(JvmNode node, String value) {
+        await().until(() -> ask(node.port(), "SET", KEY, value).equals("OK"));
     }
 
-    private static long offset(EmbeddedNode primary) throws IOException {
+    private static long offset(JvmNode primary) throws IOException {
         try (Connection client = Connection.to(primary.port())) {
             return Long.parseLong(client.ask("ROLE").items().get(1).text());
         }

@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -27,15 +28,15 @@ class LinearizableReadsTest {
     /** A key in slot 0, which also has the standalone server. */
     private static final String KEY = "{06S}";
 
-    private final Cuts cuts = new Cuts();
-    private EmbeddedCluster cluster;
-    private EmbeddedNode primary;
-    private EmbeddedNode replica;
-    private EmbeddedNode other;
+    private JvmCluster cluster;
+    private JvmNode primary;
+    private JvmNode replica;
+    private JvmNode other;
 
     @BeforeEach
     void start() {
-        cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", "2000");
+        cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
+                "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", "2000"));
         primary = cluster.node(0);
         other = cluster.node(1);
         replica = cluster.node(3);
@@ -48,7 +49,7 @@ class LinearizableReadsTest {
     }
 
     /** The reply as text, or the error. */
-    private static String ask(EmbeddedNode node, String command, String... arguments) {
+    private static String ask(JvmNode node, String command, String... arguments) {
         try (Jedis client = new Jedis("127.0.0.1", node.port(), REPLY_MS_MAX)) {
             Object reply = client.sendCommand(() -> command.getBytes(StandardCharsets.US_ASCII), arguments);
             return reply instanceof byte[] text ? new String(text, StandardCharsets.UTF_8) : String.valueOf(reply);
@@ -57,7 +58,7 @@ class LinearizableReadsTest {
         }
     }
 
-    private static CompletableFuture<String> askLater(EmbeddedNode node, String command, String... arguments) {
+    private static CompletableFuture<String> askLater(JvmNode node, String command, String... arguments) {
         return CompletableFuture.supplyAsync(() -> ask(node, command, arguments));
     }
 
@@ -67,7 +68,7 @@ class LinearizableReadsTest {
         // otherwise the node would refuse reads only because it finds the cluster down
         assertThat(ask(primary, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
 
-        cuts.isolate(primary);
+        cluster.isolate(primary);
         await().until(() -> ask(replica, "SET", KEY, "new").equals("OK"));
 
         assertThat(ask(primary, "GET", KEY)).startsWith("CLUSTERDOWN");
@@ -77,12 +78,12 @@ class LinearizableReadsTest {
 
     @Simulated
     void theStandalonePortShowsNoWriteThatTheReplicaLacks() {
-        int port = StandalonePorts.open(primary);
+        int port = StandalonePorts.open(primary.embedded());
         try (Jedis client = new Jedis("127.0.0.1", port, REPLY_MS_MAX);
                 Connection writer = Connection.raw(port);
                 Connection later = Connection.raw(port)) {
             client.set("k", "old");
-            cuts.cut(primary, replica);
+            cluster.cut(primary, replica);
 
             assertThat(writer.request("SET", "k", "new").isSilent(5000)).as("a write that has run waits for the replica").isTrue();
             assertThat(later.request("SET", "l", "new").isSilent(1000)).as("a later write waits for the quorum").isTrue();
@@ -92,7 +93,7 @@ class LinearizableReadsTest {
             }
             writer.sendNoMore();
             assertThat(writer.isSilent(6000)).as("the reply also waits for a client that has closed its side").isTrue();
-            cuts.heal();
+            cluster.heal();
             assertThat(writer.reply()).isEqualTo("OK");
             assertThat(later.reply()).isEqualTo("OK");
             assertThat(later.isSilent(200)).isTrue();
@@ -105,7 +106,7 @@ class LinearizableReadsTest {
     void noReplyShowsAWriteThatTheReplicaLacks() {
         assertThat(ask(primary, "FT.CREATE", "index", "SCHEMA", "colour", "TAG")).isEqualTo("OK");
         await().until(() -> ask(other, "FT.SEARCH", "index", "*", "LIMIT", "0", "0").equals("[0]"));
-        cuts.cut(primary, replica);
+        cluster.cut(primary, replica);
 
         CompletableFuture<String> write = askLater(primary, "HSET", KEY, "colour", "red");
         await().until(() -> ask(primary, "CLUSTER", "COUNTKEYSINSLOT", "0").equals("1"));
@@ -116,7 +117,7 @@ class LinearizableReadsTest {
         assertThat(ask(primary, "HGET", KEY, "colour")).startsWith("TRYAGAIN");
         assertThat(searches).noneMatch(CompletableFuture::isDone);
 
-        cuts.heal();
+        cluster.heal();
         assertThat(searches).allSatisfy(search -> assertThat(search.join()).isEqualTo("[1]"));
         await().until(() -> ask(primary, "HGET", KEY, "colour").equals("red"));
     }
@@ -127,12 +128,12 @@ class LinearizableReadsTest {
         String slot = ask(primary, "CLUSTER", "KEYSLOT", key);
         assertThat(ask(primary, "SET", key, "1")).isEqualTo("OK");
         assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "MIGRATING", other.id().hex())).isEqualTo("OK");
-        cuts.cut(primary, replica);
+        cluster.cut(primary, replica);
 
         assertThat(ask(primary, "DEL", key)).startsWith("UNCONFIRMED");
         assertThat(ask(primary, "GET", key)).startsWith("TRYAGAIN");
 
-        cuts.heal();
+        cluster.heal();
         await().until(() -> ask(primary, "GET", key).startsWith("ASK"));
         assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "STABLE")).isEqualTo("OK");
     }

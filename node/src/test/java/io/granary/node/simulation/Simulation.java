@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -174,6 +175,21 @@ public final class Simulation {
     public static boolean awaitLine(int index, long timeoutMs) {
         Simulation play = current();
         return play.newLine.await(() -> play.notes.size() > index, Math.max(1, timeoutMs));
+    }
+
+    /** Returns as soon as a node has logged a text, in the line with this index or a later one. */
+    public static void awaitLogged(String text, int from) {
+        awaitLogged(text, from, TimeUnit.SECONDS.toMillis(30));
+    }
+
+    /** @param silenceMs the test fails if no line appears for so long */
+    public static void awaitLogged(String text, int from, long silenceMs) {
+        for (int index = from; awaitLine(index, silenceMs); index++) {
+            if (lines().get(index).text().contains(text)) {
+                return;
+            }
+        }
+        throw new AssertionError("No node logs '" + text + "'");
     }
 
     /** The time since the beginning of the play. Unlike a clock, this takes no time and lets no other thread run. */

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.OneRequest;
 import io.granary.node.kit.Writer;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.time.Duration;
@@ -29,18 +29,18 @@ class StandaloneCutsTest {
     private static final int REPLY_MS_MAX = 40_000;
     private static final long REST_NANOS = 2_000_000;
 
-    private final Cuts cuts = new Cuts();
-    private final Map<EmbeddedNode, Integer> ports = new HashMap<>();
-    private EmbeddedCluster cluster;
+    private final Map<JvmNode, Integer> ports = new HashMap<>();
+    private JvmCluster cluster;
     /** The node that serves the server at first. */
-    private EmbeddedNode owner;
+    private JvmNode owner;
 
     @BeforeEach
     void start() {
-        cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000");
+        cluster = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1,
+                "--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000"));
         owner = cluster.node(0);
-        await().atMost(PATIENCE).until(() -> !cluster.node(3).awaitsWriteQuorumOf(owner));
-        cluster.nodes().forEach(node -> ports.put(node, StandalonePorts.open(node)));
+        await().atMost(PATIENCE).until(() -> !cluster.node(3).embedded().awaitsWriteQuorumOf(owner.embedded()));
+        cluster.nodes().forEach(node -> ports.put(node, StandalonePorts.open(node.embedded())));
     }
 
     @AfterEach
@@ -48,11 +48,11 @@ class StandaloneCutsTest {
         cluster.close();
     }
 
-    private Jedis clientOf(EmbeddedNode node) {
+    private Jedis clientOf(JvmNode node) {
         return new Jedis("127.0.0.1", ports.get(node), REPLY_MS_MAX);
     }
 
-    private EmbeddedNode otherThan(EmbeddedNode... nodes) {
+    private JvmNode otherThan(JvmNode... nodes) {
         return cluster.nodes().stream().filter(node -> !List.of(nodes).contains(node)).findFirst().orElseThrow();
     }
 
@@ -61,16 +61,16 @@ class StandaloneCutsTest {
     void nothingIsLostWithAnOwnerThatIsCutOff() {
         Writer writer = new Writer(REST_NANOS, number -> List.of("RPUSH", "written", number));
         try (writer) {
-            for (EmbeddedNode node : List.of(owner, otherThan(owner))) {
+            for (JvmNode node : List.of(owner, otherThan(owner))) {
                 writer.start(ClusterConnection.to(List.of(ports.get(node)), port -> Connection.raw(port).timeoutMs(REPLY_MS_MAX)));
             }
             await().atMost(PATIENCE).until(writer.advancesBy(100));
 
-            cuts.isolate(owner);
+            cluster.isolate(owner);
 
             await().atMost(PATIENCE).until(() -> cluster.node(3).view().isMine(0));
             await().atMost(PATIENCE).until(writer.advancesBy(100));
-            cuts.heal();
+            cluster.heal();
         }
         assertThat(writer.errors()).isSubsetOf(ClusterConnection.NO_REPLY);
         Frame written = OneRequest.reply(ports.get(otherThan(owner)), "LRANGE", "written", "0", "-1");
@@ -82,9 +82,9 @@ class StandaloneCutsTest {
     void aConnectionThatOutlivesAnElectionKeepsItsScripts() {
         try (Jedis first = clientOf(otherThan(owner)); Jedis client = clientAfter(first, owner)) {
             String script = client.scriptLoad("return 7");
-            cuts.isolate(owner);
+            cluster.isolate(owner);
             await().atMost(PATIENCE).until(() -> !owner.view().ok() && cluster.node(3).view().isMine(0));
-            cuts.heal();
+            cluster.heal();
             assertThat(client.evalsha(script)).isEqualTo(7L);
         }
     }
@@ -92,18 +92,18 @@ class StandaloneCutsTest {
     /** The old owner gives the first client back with the scripts, but the node of this client cannot reach the new owner. */
     @Simulated
     void aConnectionDoesNotContinueAtAnOwnerThatTheScriptsDoNotReach() {
-        EmbeddedNode lonely = cluster.node(4);
+        JvmNode lonely = cluster.node(4);
         try (Jedis first = clientOf(lonely); Jedis client = clientAfter(first, owner)) {
             String script = client.scriptLoad("return 7");
-            cuts.cut(lonely, cluster.node(3));
-            new OwnerChanges(cluster).failOver();
+            cluster.cut(lonely, cluster.node(3));
+            new OwnerChanges(cluster.embedded()).failOver();
             assertThatThrownBy(() -> client.evalsha(script))
                     .isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed out");
         }
     }
 
     /** A client of the node, whose session begins after that of the first client. */
-    private Jedis clientAfter(Jedis first, EmbeddedNode node) {
+    private Jedis clientAfter(Jedis first, JvmNode node) {
         first.ping();
         return clientOf(node);
     }
@@ -111,15 +111,15 @@ class StandaloneCutsTest {
     /** The cluster keeps the owner, because all other nodes reach it. A client would wait for ever. */
     @Simulated
     void aClientDoesNotWaitForAnOwnerThatItsNodeCannotReach() {
-        EmbeddedNode lonely = otherThan(owner);
+        JvmNode lonely = otherThan(owner);
         try (Jedis client = clientOf(lonely); Jedis other = clientOf(otherThan(owner, lonely))) {
             client.set("k", "v");
-            cuts.cut(owner, lonely);
+            cluster.cut(owner, lonely);
             assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed out");
             assertThat(other.get("k")).isEqualTo("v");
             assertThat(cluster.nodes()).filteredOn(node -> node.view().isMine(0)).containsExactly(owner);
         }
-        cuts.heal();
+        cluster.heal();
         try (Jedis client = clientOf(lonely)) {
             assertThat(client.get("k")).isEqualTo("v");
         }

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.trial.JvmCluster;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -39,7 +40,7 @@ final class ClusterMove implements AutoCloseable {
 
     private final boolean stopsWriters;
     private final TrialCluster source;
-    private final NewCluster target;
+    private final MoveTarget target;
     private final Applications applications = new Applications();
 
     /** @param replicas how many each primary of the new cluster has */
@@ -56,17 +57,17 @@ final class ClusterMove implements AutoCloseable {
         this.stopsWriters = stopsWriters;
         source = TrialCluster.start(
                 Collections.nCopies(NODES, program), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, directives.toArray(String[]::new));
-        target = NewCluster.start(
-                ClusterPlan.of(3, replicas, "--enable-debug-command", "yes"), source.nodes().stream().map(TrialNode::address).toList());
+        target = new MoveTarget(JvmCluster.startOnOneHost(ClusterPlan.of(3, replicas, "--enable-debug-command", "yes"),
+                source.nodes().stream().map(TrialNode::port).toArray(Integer[]::new)));
     }
 
     /** The nodes of the new cluster get no answer from the old one. */
     void cutLine() {
-        source.nodes().forEach(old -> target.addresses().forEach(node -> target.network().cut(old.address().port(), node.port())));
+        source.nodes().forEach(old -> target.cluster().nodes().forEach(node -> target.cluster().cut(old, node)));
     }
 
     void mendLine() {
-        target.network().heal();
+        target.cluster().heal();
     }
 
     /** Gives the old cluster keys of some types in all its slots. */
@@ -116,7 +117,7 @@ final class ClusterMove implements AutoCloseable {
         return source.nodes().stream().filter(TrialNode::isRunning).findFirst().orElseThrow().address();
     }
 
-    NewCluster target() {
+    MoveTarget target() {
         return target;
     }
 
@@ -129,7 +130,7 @@ final class ClusterMove implements AutoCloseable {
                     return primary.info("replication").number("master_repl_offset");
                 }
             }
-            return NewCluster.FAILED;
+            return MoveTarget.FAILED;
         });
     }
 
@@ -174,6 +175,6 @@ final class ClusterMove implements AutoCloseable {
     public void close() {
         applications.close();
         source.close();
-        target.close();
+        target.cluster().close();
     }
 }

@@ -3,9 +3,10 @@ package io.granary.tools.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
@@ -111,7 +112,7 @@ class FollowTest {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(300));
-            move.cluster().shards().failOver(HOME_OF_LINK);
+            move.target().cluster().failOver(HOME_OF_LINK);
             if (!move.awaitOneSide()) {
                 move.awaitChanges();
                 move.takeOver(Double.MAX_VALUE);
@@ -125,18 +126,17 @@ class FollowTest {
     @Simulated
     void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
         try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS)) {
-            NewCluster cluster = move.cluster();
-            EmbeddedNode leader = cluster.shards().owner(HOME_OF_LINK);
-            EmbeddedNode replica = cluster.shards().replicaOf(leader);
+            JvmCluster cluster = move.target().cluster();
+            JvmNode leader = cluster.owner(HOME_OF_LINK);
+            JvmNode replica = cluster.replicaOf(leader);
             move.follow();
-            cluster.network().cut(leader.port(), replica.port());
+            cluster.cut(leader, replica);
             move.applications().awaitWrites(20);
             move.applications().hold();
             move.awaitChanges();
             CompletableFuture<Boolean> cutOff = new CompletableFuture<>();
             move.line().before("-NOREPLICAS", () -> {
-                cluster.nodes().nodes().stream().filter(node -> node != leader)
-                        .forEach(node -> cluster.network().cut(leader.port(), node.port()));
+                cluster.isolate(leader);
                 cutOff.complete(true);
             });
 
@@ -145,15 +145,15 @@ class FollowTest {
             // a node that has just become a primary refuses the command
             await().atMost(Move.PATIENCE).ignoreExceptionsInstanceOf(ErrorReply.class).until(() -> {
                 if (!replica.view().myself().isPrimary()) {
-                    NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+                    MoveTarget.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
                 }
                 return Deadline.inSeconds(FAILOVER_SECONDS).await(() -> replica.view().myself().isPrimary());
             });
             await().atMost(Move.PATIENCE).until(() -> !move.oldServerRefusesWrites());
 
-            assertThat(NewCluster.ask(leader, "CLUSTER", "FOLLOW", "STATUS", "HERE")).doesNotContain("\"ended\"");
-            cluster.network().heal();
-            cluster.nodes().awaitOk();
+            assertThat(MoveTarget.ask(leader, "CLUSTER", "FOLLOW", "STATUS", "HERE")).doesNotContain("\"ended\"");
+            cluster.heal();
+            cluster.embedded().awaitOk();
             move.applications().release();
             move.applications().awaitWrites(20);
             move.awaitChanges();
@@ -169,27 +169,28 @@ class FollowTest {
     @Tag("soak")
     void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
         try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
-            NewCluster cluster = move.cluster();
-            EmbeddedNode leader = cluster.shards().owner(HOME_OF_LINK);
-            EmbeddedNode replica = cluster.shards().replicaOf(leader);
+            JvmCluster cluster = move.target().cluster();
+            JvmNode leader = cluster.owner(HOME_OF_LINK);
+            JvmNode replica = cluster.replicaOf(leader);
             move.follow();
             move.applications().hold();
             move.stopExpiry();
             move.awaitChanges();
 
-            cluster.network().cut(leader.port(), replica.port());
+            cluster.cut(leader, replica);
             move.takeOverAndKill(0);
             await().atMost(Move.PATIENCE).ignoreExceptionsInstanceOf(IOException.class).until(move::oldServerRefusesWrites);
-            NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+            MoveTarget.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
             // the lease ends, and the replica leaves, during the same wait of the leader
-            await().pollInterval(Duration.ofMillis(1)).until(() -> NewCluster.ask(leader, "INFO", "lease").contains("write_lease_held:0"));
-            NewCluster.ask(leader, "CLIENT", "KILL", "TYPE", "replica");
-            cluster.awaitPromotion(replica, leader);
-            cluster.network().heal();
+            await().pollInterval(Duration.ofMillis(1)).until(() -> MoveTarget.ask(leader, "INFO", "lease").contains("write_lease_held:0"));
+            MoveTarget.ask(leader, "CLIENT", "KILL", "TYPE", "replica");
+            awaitPromotion(replica, leader);
+            cluster.heal();
             assertThat(move.awaitOneSide()).as("the cluster has taken over").isFalse();
 
-            cluster.nodes().awaitOk();
-            cluster.promote(leader, replica);
+            cluster.embedded().awaitOk();
+            leader.order("CLUSTER", "FAILOVER");
+            awaitPromotion(leader, replica);
             move.applications().release();
             move.applications().awaitWrites(20);
             move.awaitChanges();
@@ -220,9 +221,13 @@ class FollowTest {
         move.applications().awaitWrites(100);
         move.line().heal();
         move.applications().awaitWrites(10);
-        move.cluster().moveSlots(1000);
+        move.target().moveSlots(1000);
         move.awaitChanges();
-        move.cluster().shards().failOver(HOME_OF_LINK);
+        move.target().cluster().failOver(HOME_OF_LINK);
         move.awaitChanges();
+    }
+
+    private static void awaitPromotion(JvmNode replica, JvmNode primary) {
+        await().atMost(Move.PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
     }
 }

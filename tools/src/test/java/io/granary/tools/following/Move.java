@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.kit.TcpProxy;
+import io.granary.node.trial.JvmCluster;
 import io.granary.resp.RequestEncoder;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -40,7 +41,7 @@ final class Move implements AutoCloseable {
 
     private final OldProgram program;
     private final int standaloneServer;
-    private final NewCluster cluster;
+    private final MoveTarget target;
     private final TcpProxy line;
     private final @Nullable TrialNode replica;
     private final Applications applications = new Applications();
@@ -58,8 +59,9 @@ final class Move implements AutoCloseable {
         String port = Integer.toString(server.address().port());
         replica = replicas ? program.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
         line = new TcpProxy(server.address().port());
-        cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, StoryPromise.directives("--cluster-databases", "16",
-                "--enable-debug-command", "yes", "--cluster-shared", "functions")), List.of());
+        ClusterPlan plan = ClusterPlan.of(3, replicas ? 1 : 0, StoryPromise.directives("--cluster-databases", "16",
+                "--enable-debug-command", "yes", "--cluster-shared", "functions"));
+        target = new MoveTarget(JvmCluster.startOnOneHost(plan));
     }
 
     /** Gives the server keys of some types before the cluster follows it. */
@@ -89,13 +91,13 @@ final class Move implements AutoCloseable {
     void startWriters(long seed, long paceNanos) {
         for (int i = 0; i < DATABASES; i++) {
             applications.add(new NumberedWriter("writer:" + i, i, seed, paceNanos, () -> server.address(),
-                    NewPlaces.of(cluster.addresses(), standaloneServer)));
+                    NewPlaces.of(target.addresses(), standaloneServer)));
         }
     }
 
     /** Runs {@code granary follow}, which returns when the cluster has all keys. */
     void follow() {
-        List<String> words = new ArrayList<>(List.of("follow", line.address(), cluster.any()));
+        List<String> words = new ArrayList<>(List.of("follow", line.address(), target.any()));
         if (standaloneServer > 0) {
             words.addAll(List.of("--standalone-server", Integer.toString(standaloneServer)));
         }
@@ -106,8 +108,8 @@ final class Move implements AutoCloseable {
         return line;
     }
 
-    NewCluster cluster() {
-        return cluster;
+    MoveTarget target() {
+        return target;
     }
 
     Applications applications() {
@@ -116,7 +118,7 @@ final class Move implements AutoCloseable {
 
     /** Waits until the cluster has all changes up to now. */
     void awaitChanges() throws IOException {
-        cluster.awaitChanges(1, _ -> offset(server));
+        target.awaitChanges(1, _ -> offset(server));
     }
 
     /** The server fails without notice, and its replica becomes the primary. It has all writes. */
@@ -147,10 +149,10 @@ final class Move implements AutoCloseable {
 
     /** A server that has restarted from an earlier snapshot may have lost more than its last minute. Then the cluster waits. */
     void allowNewCopy() throws IOException {
-        await().atMost(PATIENCE).until(() -> Run.of("following", cluster.any(), "--copy-again", "--yes").code() == 0 || copies() > 0);
+        await().atMost(PATIENCE).until(() -> Run.of("following", target.any(), "--copy-again", "--yes").code() == 0 || copies() > 0);
         // Until the new copy begins, the cluster reports its offset in the former history. Redis 6 counts from 0 again.
         server.ask("SET", "{b}restarted", "yes");
-        await().atMost(PATIENCE).until(() -> "1".equals(NewCluster.ask(cluster.shards().owner(SLOT_OF_B), "EXISTS", "{b}restarted")));
+        await().atMost(PATIENCE).until(() -> "1".equals(MoveTarget.ask(target.cluster().owner(SLOT_OF_B), "EXISTS", "{b}restarted")));
     }
 
     /** From now on, the server deletes an expired key only when a client asks for it. */
@@ -177,13 +179,13 @@ final class Move implements AutoCloseable {
 
     /** Moves the applications, and checks that nothing is missing, changed or done twice, and how long they waited. */
     void takeOver(double waitMsMax) throws IOException {
-        applications.takeOver(cluster.any(), waitMsMax, program.needsStoppedWriters());
+        applications.takeOver(target.any(), waitMsMax, program.needsStoppedWriters());
         check();
     }
 
     /** Begins to take over as the command does, which is killed after some time. */
     void takeOverAndKill(long afterMs) throws IOException {
-        try (Socket command = new Socket(Address.LOOPBACK, Address.parse(cluster.any()).port())) {
+        try (Socket command = new Socket(Address.LOOPBACK, Address.parse(target.any()).port())) {
             command.getOutputStream().write(RequestEncoder.encode("CLUSTER", "FOLLOW", "TAKEOVER"));
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(afterMs));
         }
@@ -191,7 +193,7 @@ final class Move implements AutoCloseable {
 
     /** Asks a node to take over. Returns whether it did so; it may refuse because of another take-over. */
     boolean asksToTakeOver() throws IOException {
-        try (Connection connection = Connection.open(Address.parse(cluster.any()), TIMEOUT_MS)) {
+        try (Connection connection = Connection.open(Address.parse(target.any()), TIMEOUT_MS)) {
             connection.call("CLUSTER", "FOLLOW", "TAKEOVER");
             return true;
         } catch (ErrorReply _) {
@@ -217,7 +219,7 @@ final class Move implements AutoCloseable {
     }
 
     private boolean hasTakenOver() {
-        return Run.expecting(0, "following", cluster.any(), "--json").out().contains("\"ended\"");
+        return Run.expecting(0, "following", target.any(), "--json").out().contains("\"ended\"");
     }
 
     private static boolean refusesWrites(TrialNode node) throws IOException {
@@ -238,8 +240,8 @@ final class Move implements AutoCloseable {
 
     private void check() throws IOException {
         try (Contents before = Contents.ofServer(server.address()); Contents after = standaloneServer == 0
-                ? Contents.ofCluster(Address.parse(cluster.any()))
-                : Contents.ofStandaloneServer(Address.parse(cluster.any()), standaloneServer)) {
+                ? Contents.ofCluster(Address.parse(target.any()))
+                : Contents.ofStandaloneServer(Address.parse(target.any()), standaloneServer)) {
             applications.check(before, after);
         }
     }
@@ -252,6 +254,6 @@ final class Move implements AutoCloseable {
         if (replica != null) {
             replica.kill();
         }
-        cluster.close();
+        target.cluster().close();
     }
 }

@@ -89,7 +89,7 @@ class MoveFromClusterTest {
             move.target().moveSlots(1000);
             move.moveSlotsOfSource(SLOTS);
             move.awaitChanges();
-            move.target().shards().failOver(HOME_OF_LINKS);
+            move.target().cluster().failOver(HOME_OF_LINKS);
             TrialNode failed = move.failOverSource();
             move.applications().awaitWrites(20);
             move.awaitChanges();

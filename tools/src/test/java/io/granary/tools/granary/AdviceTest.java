@@ -8,7 +8,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.tls.TestCertificates;
-import io.granary.node.trial.Shards;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,7 +94,7 @@ class AdviceTest extends EmbeddedStories {
     void aLostShardIsServedAgainByBothNodesOrByItsReplica() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-replica-no-failover", "yes");
         EmbeddedNode primary = cluster.node(2);
-        EmbeddedNode replica = new Shards(cluster).replicaOf(primary);
+        EmbeddedNode replica = cluster.node(5);
         int second = cluster.nodes().indexOf(replica);
         tell(2, "SET", KEY_OF_LAST_PRIMARY, "value");
         await().atMost(TIMEOUT).until(() -> tell(second, "DBSIZE").equals("1"));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Shards;
 import org.junit.jupiter.api.Tag;
 
 /** With one of two primaries no replica can be elected, so the operator has to promote one. */
@@ -16,7 +15,7 @@ class LostMajorityTest extends EmbeddedStories {
         cluster = EmbeddedCluster.startWithReplicas(2, 1, "--repl-diskless-sync-delay", "0");
         String any = cluster.node(0).address();
         String down = cluster.node(1).address();
-        String replica = new Shards(cluster).replicaOf(cluster.node(1)).address();
+        String replica = cluster.node(3).address();
         cluster.node(1).stop();
 
         String advice = Run.expecting(3, "fix", any, "--yes").err();

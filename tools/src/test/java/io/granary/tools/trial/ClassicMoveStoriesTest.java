@@ -97,7 +97,7 @@ class ClassicMoveStoriesTest extends ThreeShards {
         owners.awaitNoLeftovers(OUR_MOVED);
         assertThat(owners.of(OUR_MOVED.last())).isSameAs(to);
         still.assertAllAt(to);
-        assertThat(TrialCluster.view(from).stream().filter(NodeEntry::myself).findFirst().orElseThrow().open()).isEmpty();
+        assertThat(from.self().open()).isEmpty();
     }
 
     @Order(4)

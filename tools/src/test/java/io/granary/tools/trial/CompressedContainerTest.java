@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
-import io.granary.slots.Slot;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.docs.TestDistribution;
@@ -64,9 +63,7 @@ class CompressedContainerTest {
             primary = cluster.nodes().get(0);
             replica = cluster.nodes().get(1);
             try {
-                primary.addSlots(0, Slot.COUNT);
-                cluster.introduce();
-                awaitUntil(() -> replica.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID")).equals("OK"));
+                cluster.form(1);
                 awaitUntil(() -> primary.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
                 play();
             } finally {

@@ -69,11 +69,8 @@ final class FullShard {
         primary.addSlots(0, SLOTS);
         target.addSlots(SLOTS, SLOTS + 1);
         cluster.nodes().getLast().addSlots(SLOTS + 1, Slot.COUNT);
-        cluster.introduce();
-        for (TrialNode node : cluster.nodes()) {
-            awaitUntil("all have met", () -> TrialCluster.view(node).stream().filter(each -> !each.inHandshake()).count() == NODES);
-        }
-        replica.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID"));
+        cluster.nodes().forEach(cluster::join);
+        cluster.follow(replica, primary);
         awaitWrites();
         awaitReplica();
     }

@@ -83,7 +83,7 @@ final class Operator implements AutoCloseable {
                     }
                 }
                 Thread.sleep(POLL_MS);
-            } catch (IOException failure) {
+            } catch (IOException | AssertionError failure) {
                 faults.add(failure.toString());
             } catch (InterruptedException _) {
                 return;

@@ -179,8 +179,7 @@ abstract class RedisCliVerbs extends ClusterStories {
     @Test
     @Order(5)
     void fixClosesWhatWasLeftOpenOnOneSideOrBoth() throws IOException {
-        int slot = TrialCluster.view(two).stream().filter(NodeEntry::myself).findFirst().orElseThrow()
-                .slots().getLast().last();
+        int slot = two.self().slots().getLast().last();
         fill(two, slot);
         one.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", id(two));
         two.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", id(one));
@@ -197,8 +196,7 @@ abstract class RedisCliVerbs extends ClusterStories {
     @Test
     @Order(6)
     void fixCoversUnassignedSlots() throws IOException {
-        int slot = TrialCluster.view(one).stream().filter(NodeEntry::myself).findFirst().orElseThrow()
-                .slots().getLast().last();
+        int slot = one.self().slots().getLast().last();
         fill(one, slot);
         for (TrialNode node : List.of(one, two, third)) {
             node.ask("CLUSTER", "DELSLOTS", slot);

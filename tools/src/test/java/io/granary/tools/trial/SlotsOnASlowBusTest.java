@@ -56,9 +56,8 @@ class SlotsOnASlowBusTest {
         second.ask("CLUSTER", "SET-CONFIG-EPOCH", 2);
         first.ask("CLUSTER", "ADDSLOTSRANGE", 0, LAST_SLOT - 1);
         second.ask("CLUSTER", "ADDSLOTS", LAST_SLOT);
-        cluster.introduce();
-        await().until(() -> first.ask("CLUSTER", "INFO").contains("cluster_state:ok")
-                && second.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        cluster.join(first);
+        cluster.awaitWhole();
     }
 
     @AfterEach

@@ -1,15 +1,13 @@
 package io.granary.tools.trial;
 
+import io.granary.gossip.ClusterNodesLine;
 import io.granary.node.kit.ClusterConnection;
+import io.granary.node.trial.Testbed;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.ErrorReply;
-import io.granary.tools.cluster.Deadline;
-import io.granary.tools.cluster.Formation;
-import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,26 +17,17 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster of real or simulated processes on neighbouring ports. Each shard has a primary and a replica. All nodes have joined the cluster
- * and are in sync.
- */
-public final class TrialCluster implements AutoCloseable {
+/** A {@link Testbed} of real or simulated processes of any server, on consecutive ports. */
+public final class TrialCluster extends Testbed<TrialNode> {
 
-    private static final int START_SECONDS = 90;
-    private static final int SETTLE_SECONDS = 90;
+    private static final int WAIT_MS = 90_000;
     private static final int BUS_DISTANCE = 10_000;
 
-    private final List<TrialNode> nodes = new ArrayList<>();
     /** Null if the nodes connect directly. */
     private final @Nullable Network network;
-    /** In the order of {@link #nodes}. */
-    private final List<Doors> doors = new ArrayList<>();
-
-    /** The ports that a node announces. */
-    private record Doors(int clients, int bus) {}
 
     private TrialCluster(@Nullable Network network) {
+        super(WAIT_MS);
         this.network = network;
     }
 
@@ -78,10 +67,11 @@ public final class TrialCluster implements AutoCloseable {
         try {
             launch(programs, firstPort, folder, directives);
             if (formed) {
-                form();
+                form(programs.size() / 2);
+                awaitSettled();
             }
             return this;
-        } catch (IOException | RuntimeException failure) {
+        } catch (IOException | RuntimeException | AssertionError failure) {
             close();
             throw failure;
         }
@@ -99,33 +89,19 @@ public final class TrialCluster implements AutoCloseable {
         for (int i = 0; i < programs.size(); i++) {
             int port = firstPort + i;
             List<String> own = new ArrayList<>(directives);
-            Doors shown = new Doors(port, port + BUS_DISTANCE);
             if (network != null) {
-                shown = new Doors(network.open(i, port), network.open(i, port + BUS_DISTANCE));
-                own.addAll(List.of("--cluster-announce-port", Integer.toString(shown.clients()),
-                        "--cluster-announce-bus-port", Integer.toString(shown.bus())));
+                own.addAll(List.of("--cluster-announce-port", Integer.toString(network.open(i, port)),
+                        "--cluster-announce-bus-port", Integer.toString(network.open(i, port + BUS_DISTANCE))));
             }
-            TrialNode node = new TrialNode(programs.get(i), port, folder.resolve(Integer.toString(port)), own);
-            nodes.add(node);
-            doors.add(shown);
-            node.start();
+            include(new TrialNode(programs.get(i), port, folder.resolve(Integer.toString(port)), own));
+            node(i).start();
         }
         awaitRunning();
-        for (int i = 0; network != null && i < nodes.size(); i++) {
-            TrialNode node = nodes.get(i);
-            network.introduce(i, node.ask("CLUSTER", "MYID"));
-            network.introduce(i, Integer.toString(node.address().port()));
-            network.introduce(i, Integer.toString(doors.get(i).clients()));
-        }
-    }
-
-    /** Waits until every node answers. */
-    public void awaitRunning() throws IOException {
-        Deadline deadline = Deadline.inSeconds(START_SECONDS);
-        for (TrialNode node : nodes) {
-            if (!deadline.await(() -> node.answers())) {
-                throw new IOException(node + " does not answer; " + node.lastWords());
-            }
+        for (int i = 0; network != null && i < programs.size(); i++) {
+            ClusterNodesLine announced = node(i).self();
+            network.introduce(i, announced.id());
+            network.introduce(i, Integer.toString(announced.port()));
+            network.introduce(i, Integer.toString(node(i).port()));
         }
     }
 
@@ -134,12 +110,12 @@ public final class TrialCluster implements AutoCloseable {
         return network;
     }
 
-    public List<TrialNode> nodes() {
-        return nodes;
+    public void awaitRunning() {
+        await("all nodes answer", () -> nodes().stream().allMatch(TrialNode::answers));
     }
 
     public List<Address> addresses() {
-        return nodes.stream().map(TrialNode::address).toList();
+        return nodes().stream().map(TrialNode::address).toList();
     }
 
     /** A client of the cluster that has these nodes. It logs in as the default user. */
@@ -149,146 +125,26 @@ public final class TrialCluster implements AutoCloseable {
                 _ -> access.password() == null ? List.of() : List.of("AUTH", access.password()));
     }
 
-    // ---- forming
-
-    private void form() throws IOException {
-        Deadline deadline = Deadline.inSeconds(START_SECONDS);
-        int shards = nodes.size() / 2;
-        for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).ask("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
-            if (i < shards) {
-                nodes.get(i).addSlots(Slot.COUNT * i / shards, Slot.COUNT * (i + 1) / shards);
-            }
-        }
-        introduce();
-        for (TrialNode node : nodes) {
-            require(deadline.await(() -> view(node).stream().filter(each -> !each.inHandshake()).count() == nodes.size(),
-                    Formation.HANDSHAKE_SECONDS, this::introduce), node + " does not get to know the others");
-        }
-        for (int i = shards; i < nodes.size(); i++) {
-            TrialNode replica = nodes.get(i);
-            String primary = nodes.get(i - shards).ask("CLUSTER", "MYID");
-            require(deadline.await(() -> becomesReplica(replica, primary)), replica + " does not become a replica");
-        }
-        awaitSettled();
-    }
-
-    /** Lets all nodes meet. */
-    void introduce() throws IOException {
-        for (int i = 0; i < nodes.size(); i++) {
-            Doors met = doors.get(i);
-            nodes.getFirst().ask("CLUSTER", "MEET", nodes.get(i).address().host(), met.clients(), met.bus());
-        }
-    }
-
-    private static boolean becomesReplica(TrialNode replica, String primary) throws IOException {
-        try {
-            replica.ask("CLUSTER", "REPLICATE", primary);
-            return true;
-        } catch (ErrorReply _) {
-            return false;
-        }
-    }
-
     static void require(boolean held, String otherwise) throws IOException {
         if (!held) {
             throw new IOException(otherwise);
         }
     }
 
-    /**
-     * Waits until every node runs, calls the cluster ok and suspects no other node, and every replica is in sync with its
-     * primary.
-     */
-    public void awaitSettled() throws IOException {
-        Deadline deadline = Deadline.inSeconds(SETTLE_SECONDS);
-        for (TrialNode node : nodes) {
-            if (!deadline.await(() -> isSettled(node))) {
-                throw new IOException(node + " does not settle:\n" + explain());
-            }
-        }
+    /** Waits until the cluster is whole, and each primary has exactly one replica, which is online. */
+    public void awaitSettled() {
+        await("the cluster settles", () -> nodes().stream().map(node -> node.tryAsk("INFO", "replication")).allMatch(info ->
+                info.contains("role:slave") || (info.contains("connected_slaves:1\r") && info.contains("state=online"))) && isWhole());
     }
-
-    /** What each node reports, and the end of its log. */
-    private String explain() throws IOException {
-        StringBuilder text = new StringBuilder();
-        for (TrialNode node : nodes) {
-            text.append("---- ").append(node).append('\n');
-            try {
-                text.append(node.ask("CLUSTER", "NODES")).append(node.ask("INFO", "replication"));
-            } catch (IOException failure) {
-                text.append(failure).append('\n');
-            }
-            text.append(node.lastWords()).append('\n');
-        }
-        return text.toString();
-    }
-
-    private boolean isSettled(TrialNode node) {
-        try {
-            List<NodeEntry> known = view(node);
-            boolean quiet = known.size() == nodes.size() && known.stream()
-                    .noneMatch(each -> each.flags().contains("fail") || each.flags().contains("fail?")
-                            || each.inHandshake());
-            InfoText replication = node.info("replication");
-            boolean inStep = replication.text("role").equals("master")
-                    ? replication.number("connected_slaves") == 1
-                            && replication.text("slave0").contains("state=online")
-                    : replication.text("master_link_status").equals("up");
-            return quiet && inStep && node.ask("CLUSTER", "INFO").contains("cluster_state:ok");
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    // ---- asking
 
     /** The cluster as a node sees it. */
     public static List<NodeEntry> view(TrialNode node) throws IOException {
         return NodeEntry.parseAll(node.ask("CLUSTER", "NODES"));
     }
 
-    /** The nodes that report themselves as primaries with slots. */
-    public List<TrialNode> primaries() throws IOException {
-        List<TrialNode> primaries = new ArrayList<>();
-        for (TrialNode node : nodes) {
-            if (node.isRunning() && self(node).slotCount() > 0 && self(node).role().equals("primary")) {
-                primaries.add(node);
-            }
-        }
-        return primaries;
-    }
-
-    private static NodeEntry self(TrialNode node) throws IOException {
-        return view(node).stream().filter(NodeEntry::myself).findFirst()
-                .orElseThrow(() -> new IOException(node + " does not know itself"));
-    }
-
-    /** The running replica of a primary. */
-    public TrialNode replicaOf(TrialNode primary) throws IOException {
-        String id = primary.ask("CLUSTER", "MYID");
-        for (TrialNode node : nodes) {
-            if (node.isRunning() && node != primary && self(node).primaryId().equals(id)) {
-                return node;
-            }
-        }
-        throw new IOException(primary + " has no replica");
-    }
-
-    /** The primary of a node's shard: the node itself, or its primary. */
-    public TrialNode ownerOf(TrialNode member) throws IOException {
-        String id = self(member).role().equals("primary") ? member.ask("CLUSTER", "MYID") : self(member).primaryId();
-        for (TrialNode node : nodes) {
-            if (node.ask("CLUSTER", "MYID").equals(id)) {
-                return node;
-            }
-        }
-        throw new IOException(member + " follows no node here");
-    }
-
     /** A hash tag, with its braces, whose slot the primary owns. */
     public static String tagOf(TrialNode primary) throws IOException {
-        List<SlotRange> slots = self(primary).slots();
+        List<SlotRange> slots = primary.self().slots();
         require(!slots.isEmpty(), primary + " owns no slot");
         return firstTag(slot -> slots.stream().anyMatch(range -> slot >= range.first() && slot <= range.last()));
     }
@@ -304,7 +160,7 @@ public final class TrialCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        nodes.forEach(TrialNode::kill);
+        super.close();
         if (network != null) {
             network.close();
         }

@@ -1,23 +1,24 @@
 package io.granary.tools.trial;
 
 import io.granary.node.trial.Machine;
+import io.granary.node.trial.Member;
 import io.granary.node.trial.ProcessMachine;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** A node in a separate process, real or simulated, which can be killed, paused, and restarted in its folder. */
-public final class TrialNode {
+public final class TrialNode implements Member {
 
     /** On a busy machine, a node that has just started may need seconds for an answer. */
     private static final int ASK_TIMEOUT_MS = 10_000;
@@ -63,17 +64,9 @@ public final class TrialNode {
         start();
     }
 
-    Machine machine() {
+    @Override
+    public Machine machine() {
         return machine;
-    }
-
-    public boolean isRunning() {
-        return machine.isRunning();
-    }
-
-    /** Ends the process as {@code kill -9} does. */
-    public void kill() {
-        machine.kill();
     }
 
     /** Stops the process with SIGTERM. It saves a snapshot if save points are configured. */
@@ -114,9 +107,27 @@ public final class TrialNode {
         return ((ProcessMachine) machine).pid();
     }
 
-    /** Claims the slots from {@code first} to before {@code end}. Redis 6 has no command for ranges. */
-    public void addSlots(int first, int end) throws IOException {
-        ask(Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), IntStream.range(first, end).boxed()).toArray());
+    @Override
+    public int port() {
+        return address.port();
+    }
+
+    @Override
+    public String tryAsk(String... words) {
+        try {
+            return ask((Object[]) words);
+        } catch (IOException failure) {
+            return failure instanceof ErrorReply ? failure.getMessage() : "";
+        }
+    }
+
+    @Override
+    public String describe() {
+        try {
+            return Member.super.describe() + lastWords();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     /** Sends one command on a separate connection. */
@@ -134,11 +145,7 @@ public final class TrialNode {
     }
 
     public boolean answers() {
-        try {
-            return ask("PING").equals("PONG");
-        } catch (IOException _) {
-            return false;
-        }
+        return tryAsk("PING").equals("PONG");
     }
 
     public InfoText info(String section) throws IOException {

@@ -3,7 +3,6 @@ package io.granary.tools.trial;
 import static io.granary.tools.trial.RealSentinels.NAME;
 import static io.granary.tools.trial.TrialCluster.require;
 
-import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
@@ -83,14 +82,8 @@ final class WatchedServer implements AutoCloseable {
                 : TrialCluster.startUnformed(programs, firstPort, folder, timeoutMs, directives);
         nodes.addAll(cluster.nodes());
         network = cluster.network();
-        nodes.getFirst().addSlots(0, Slot.COUNT);
-        cluster.introduce();
-        String primary = nodes.getFirst().ask("CLUSTER", "MYID");
-        List<String> naming = new ArrayList<>(List.of("CLUSTER", "VOTERS", "SET", primary));
-        for (TrialNode replica : nodes.subList(1, NODES)) {
-            await(replica + " does not become a replica", () -> replica.ask("CLUSTER", "REPLICATE", primary).equals("OK"));
-            naming.add(replica.ask("CLUSTER", "MYID"));
-        }
+        cluster.form(1);
+        List<String> naming = Stream.concat(Stream.of("CLUSTER", "VOTERS", "SET"), nodes.stream().map(node -> node.self().id())).toList();
         await("the voters cannot be named", () -> nodes.getFirst().ask(naming.toArray()).equals("OK"));
     }
 

@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.history.Anomaly;
 import io.granary.node.endurance.history.Linearizability;
 import io.granary.node.endurance.history.Operation;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +30,6 @@ class ReplacedPrimaryTest {
     /** For requests that get no reply. */
     private static final Duration BRIEF = Duration.ofMillis(500);
 
-    private final Cuts cuts = new Cuts();
     private final List<Operation> history = new ArrayList<>();
 
     @Simulated
@@ -48,23 +46,23 @@ class ReplacedPrimaryTest {
     private List<Anomaly> anomalies(String linearizable, Duration readTimeout) throws IOException {
         ClusterPlan plan = ClusterPlan.of(3, 1, "--cluster-write-quorum", "majority", "--cluster-linearizable-reads", linearizable,
                 "--cluster-node-timeout", "600000");
-        try (EmbeddedCluster cluster = cuts.start(plan, List.of()); Witness client = new Witness("client", SURE);
+        try (JvmCluster cluster = JvmCluster.startOnOneHost(plan); Witness client = new Witness("client", SURE);
                 Witness writer = new Witness("writer", BRIEF); Witness reader = new Witness("reader", readTimeout)) {
-            EmbeddedNode primary = cluster.node(0);
-            EmbeddedNode replica = cluster.node(3);
-            await().until(() -> ask(primary, "INFO", "replication").contains("write_quorum_replicas:1"));
+            JvmNode primary = cluster.node(0);
+            JvmNode replica = cluster.node(3);
+            await().until(() -> ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:1"));
             assertThat(send(client, primary, CheckedRequest.set(STALE, "old"))).isTrue();
 
-            cuts.cut(primary, replica);
+            cluster.cut(primary, replica);
             // the event loop of the replica has applied the cut when it answers
-            ask(replica, "PING");
+            ask(replica.port(), "PING");
             assertThat(send(writer, primary, CheckedRequest.set(VANISHING, "unconfirmed"))).isFalse();
-            await().until(() -> ask(primary, "INFO", "keyspace").contains("keys=2,"));
+            await().until(() -> ask(primary.port(), "INFO", "keyspace").contains("keys=2,"));
             send(reader, primary, CheckedRequest.get(VANISHING));
 
-            for (EmbeddedNode other : cluster.nodes().subList(1, cluster.nodes().size())) {
-                cuts.cut(primary, other);
-                assertThat(ask(other, "CONFIG", "SET", "cluster-node-timeout", "2000")).isEqualTo("OK");
+            for (JvmNode other : cluster.nodes().subList(1, cluster.nodes().size())) {
+                cluster.cut(primary, other);
+                assertThat(ask(other.port(), "CONFIG", "SET", "cluster-node-timeout", "2000")).isEqualTo("OK");
             }
             await().until(() -> replica.view().myself().isPrimary());
             await().pollInSameThread().until(() -> send(client, replica, CheckedRequest.set(STALE, "new " + history.size())));
@@ -75,7 +73,7 @@ class ReplacedPrimaryTest {
     }
 
     /** Returns whether the request is done. */
-    private boolean send(Witness witness, EmbeddedNode node, CheckedRequest request) {
+    private boolean send(Witness witness, JvmNode node, CheckedRequest request) {
         history.add(witness.send(node.port(), request).operation());
         return history.getLast().outcome() == Operation.Outcome.DONE;
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
@@ -12,7 +13,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.OwnerChanges;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.node.tls.TestCertificates;
-import io.granary.node.trial.Cuts;
+import io.granary.node.trial.JvmCluster;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
@@ -153,8 +154,8 @@ class SentinelPortTest {
     @Simulated
     @Tag("system")
     void aPartitionedNodeSendsItsClientsToTheNextSentinel() {
-        Cuts cuts = new Cuts();
-        try (EmbeddedCluster cluster = cuts.start("--cluster-node-timeout", "1000")) {
+        try (JvmCluster testbed = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, "--cluster-node-timeout", "1000"))) {
+            EmbeddedCluster cluster = testbed.embedded();
             Sentinels sentinels = Sentinels.open(cluster);
             OwnerChanges changes = new OwnerChanges(cluster);
             EmbeddedNode old = changes.owner();
@@ -164,14 +165,14 @@ class SentinelPortTest {
             for (String role : List.of("primary", "replica")) {
                 try (Connection subscriber = Connection.raw(port)) {
                     subscriber.cli("SUBSCRIBE", "+switch-master");
-                    cuts.isolate(old);
+                    testbed.isolate(testbed.at(old.port()));
                     assertThat(subscriber.rest()).as(role).isEmpty();
                 }
                 await().until(() -> successor.view().isMine(0));
                 try (Connection late = Connection.raw(port)) {
                     assertThat(late.rest()).as(role).isEmpty();
                 }
-                cuts.heal();
+                testbed.heal();
                 assertThat(await().pollInterval(Duration.ofMillis(1)).ignoreExceptions().until(() -> ask(port, ADDRESS), _ -> true))
                         .as("the first answer of the %s", role).endsWith(sentinels.standalone().get(successor).toString());
                 await().until(() -> old.isInSync() && old.view().ok());

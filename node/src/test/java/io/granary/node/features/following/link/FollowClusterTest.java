@@ -3,6 +3,7 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
@@ -10,8 +11,8 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmCluster;
 import io.granary.node.trial.ProcessMachine;
-import io.granary.node.trial.Shards;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
@@ -76,7 +77,7 @@ class FollowClusterTest {
             assertThat(links(target)).as("neither link has begun a new copy").isEqualTo(links);
 
             EmbeddedNode failed = source.node(1);
-            EmbeddedNode replica = new Shards(source).replicaOf(failed);
+            EmbeddedNode replica = source.node(3);
             try (Writers _ = new Writers(source)) {
                 failed.stop();
                 // two primaries cannot elect another one
@@ -97,14 +98,15 @@ class FollowClusterTest {
     @Tag("soak")
     void theNextRunnerGoesOnWhileSlotsMove() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED);
-                EmbeddedCluster target = EmbeddedCluster.startWithReplicas(3, 1, SHARED)) {
+                JvmCluster failing = JvmCluster.startOnOneHost(ClusterPlan.of(3, 1, SHARED))) {
+            EmbeddedCluster target = failing.embedded();
             write(source, "before");
             follow(source.node(0).port(), target);
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     move(source, round % 2, 1 - (round % 2));
-                    new Shards(target).failOver(FollowPlan.CLUSTER_HOME);
+                    failing.failOver(FollowPlan.CLUSTER_HOME);
                 }
             }
             awaitEqual(source, target);

@@ -13,7 +13,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
-import io.granary.node.trial.Machines;
+import io.granary.node.trial.JvmCluster;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +35,8 @@ class HiddenTakeOverTest {
     /** How often a runner reads the setting of the old server before it changes it back. */
     private static final int READS_BEFORE_AN_UNDO = 4;
 
-    private final Machines machines = new Machines();
+    /** The hosts and the network of the cluster that {@link #follow} has started. */
+    private JvmCluster machines;
 
     @Simulated
     void theNextRunnerUndoesNothingWhileANodeThatMayAcceptWritesIsHidden() throws IOException {
@@ -53,7 +54,7 @@ class HiddenTakeOverTest {
             // the advice of the problem
             await().atMost(LONG).pollInterval(POLL).until(() -> next.view().ok() && status(next).contains("\"phase\":\"following\""));
             assertThat(ask(next, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"sourceRefusesWrites\":true");
-            heal(cluster);
+            machines.heal();
             await().atMost(LONG).pollInterval(POLL).until(() -> cluster.nodes().stream().allMatch(HiddenTakeOverTest::hasTakenOver));
             assertThat(accepts(source)).isFalse();
         }
@@ -97,7 +98,7 @@ class HiddenTakeOverTest {
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
                 Connection operator = Connection.to(cluster.node(0).port())) {
             EmbeddedNode runner = cluster.node(0);
-            Host host = machines.of(runner).host();
+            Host host = machines.at(runner.port()).host();
             cluster.node(4).stop();
             failAfterTheRefusal(source);
             host.delayMs(DELAY_MS);
@@ -129,7 +130,7 @@ class HiddenTakeOverTest {
             hide(List.of(runner), cluster.nodes());
             await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source));
 
-            heal(cluster);
+            machines.heal();
             source.ask("SET", "late", "value");
             await().atMost(LONG).pollInterval(POLL).until(() -> runner.isInSync() && !runner.view().myself().isPrimary());
             assertThat(cluster.nodes()).noneMatch(HiddenTakeOverTest::hasTakenOver);
@@ -166,10 +167,10 @@ class HiddenTakeOverTest {
         Host old = enterNewHost();
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
             EmbeddedNode runner = missTheUndo(source, cluster);
-            machines.of(runner).host().cutTowards(old);
+            machines.at(runner.port()).host().cutTowards(old);
             assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
             Pause.ms(CUT_MS);
-            machines.of(runner).host().healTowards(old);
+            machines.at(runner.port()).host().healTowards(old);
 
             await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
             assertThat(hasTakenOver(runner)).isFalse();
@@ -182,8 +183,8 @@ class HiddenTakeOverTest {
         Host old = enterNewHost();
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
             replaceAfterTheDecision(source, cluster, old);
-            holdBackTheUndo(source, cluster, old);
-            Host sender = machines.of(cluster.node(3)).host();
+            holdBackTheUndo(source, old);
+            Host sender = machines.node(3).host();
             sender.pause();
             sender.healTowards(old);
             Pause.ms(CUT_MS);
@@ -198,7 +199,7 @@ class HiddenTakeOverTest {
         Host old = enterNewHost();
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
             EmbeddedNode runner = replaceAfterTheDecision(source, cluster, old);
-            holdBackTheUndo(source, cluster, old);
+            holdBackTheUndo(source, old);
             assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
 
             deliverTheUndoAfterTheTakeOver(source, cluster, old);
@@ -214,8 +215,8 @@ class HiddenTakeOverTest {
             assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
             // it looks at its role, and at the old server
             Pause.ms(SILENT_MS);
-            holdBackTheUndo(source, cluster, old);
-            heal(cluster);
+            holdBackTheUndo(source, old);
+            machines.heal();
 
             deliverTheUndoAfterTheTakeOver(source, cluster, old);
         }
@@ -226,14 +227,14 @@ class HiddenTakeOverTest {
         Host old = enterNewHost();
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
             EmbeddedNode runner = replaceAfterTheDecision(source, cluster, old);
-            holdBackTheUndo(source, cluster, old);
+            holdBackTheUndo(source, old);
             // with the data of its primary, the first runner loses its decision
-            heal(cluster);
+            machines.heal();
             await().atMost(LONG).pollInterval(POLL).until(runner::isInSync);
             assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
             await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source) && status(runner).contains("\"phase\":\"following\""));
 
-            machines.of(runner).host().delayMs(DELAY_MS);
+            machines.at(runner.port()).host().delayMs(DELAY_MS);
             try (Connection operator = Connection.to(runner.port())) {
                 operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
                 deliverTheUndoAfterTheTakeOver(source, cluster, old);
@@ -296,7 +297,7 @@ class HiddenTakeOverTest {
             await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source));
 
             cluster.node(3).stop();
-            heal(cluster);
+            machines.heal();
             // it may become a primary again before it has looked at its role
             await().atMost(LONG).pollInterval(Duration.ofMillis(1)).until(() -> !runner.view().myself().isPrimary());
             source.ask("SET", "late", "value");
@@ -309,7 +310,7 @@ class HiddenTakeOverTest {
         try (Connection operator = Connection.to(cluster.node(0).port())) {
             EmbeddedNode runner = cluster.node(0);
             EmbeddedNode next = cluster.node(3);
-            machines.of(next).host().cutTowards(old);
+            machines.at(next.port()).host().cutTowards(old);
             beginTakeOver(source, cluster, operator);
             hide(List.of(runner), cluster.nodes());
             await().atMost(LONG).pollInterval(POLL).until(() -> next.view().myself().isPrimary());
@@ -320,8 +321,8 @@ class HiddenTakeOverTest {
     }
 
     /** Lets the second runner reach the old server until its check has passed. Its CONFIG SET stays in the network. */
-    private void holdBackTheUndo(SourceNode source, EmbeddedCluster cluster, Host old) {
-        Host host = machines.of(cluster.node(3)).host();
+    private void holdBackTheUndo(SourceNode source, Host old) {
+        Host host = machines.node(3).host();
         source.ask("CONFIG", "RESETSTAT");
         host.delayMs(DELAY_MS);
         host.healTowards(old);
@@ -335,15 +336,15 @@ class HiddenTakeOverTest {
 
     private void deliverTheUndoAfterTheTakeOver(SourceNode source, EmbeddedCluster cluster, Host old) {
         await().atMost(LONG).pollInterval(Duration.ofMillis(DELAY_MS / 10)).until(() -> hasTakenOver(cluster.node(1)));
-        machines.of(cluster.node(3)).host().healTowards(old);
+        machines.node(3).host().healTowards(old);
         Pause.ms(CUT_MS);
         assertThat(accepts(source)).isFalse();
     }
 
     /** A cluster with a complete copy, whose runner has lost the connection to its replica. */
     private EmbeddedCluster follow(SourceNode source, int shards) {
-        EmbeddedCluster cluster =
-                machines.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
+        machines = JvmCluster.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
+        EmbeddedCluster cluster = machines.embedded();
         source.ask("SET", "key", "value");
         source.followWith(cluster);
         source.awaitEqual(cluster);
@@ -354,7 +355,11 @@ class HiddenTakeOverTest {
 
     /** Returns when the runner has decided, and connects to the other nodes. */
     private void beginTakeOver(SourceNode source, EmbeddedCluster cluster, Connection operator) throws IOException {
-        Thread.startVirtualThread(() -> machines.slowFor(cluster.node(0).port(), 10_000, DELAY_MS));
+        Thread.startVirtualThread(() -> {
+            machines.node(0).host().delayMs(DELAY_MS);
+            Pause.ms(10_000);
+            machines.node(0).host().delayMs(0);
+        });
         operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
         // the take-over may end the connection that asks
         await().atMost(LONG).pollInterval(POLL).ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> !accepts(source));
@@ -370,14 +375,8 @@ class HiddenTakeOverTest {
     }
 
     private void hide(List<EmbeddedNode> hidden, List<EmbeddedNode> from) {
-        hidden.forEach(one -> from.stream().filter(other -> !hidden.contains(other)).forEach(other -> {
-            machines.cutOneWay(one.port(), other.port());
-            machines.cutOneWay(other.port(), one.port());
-        }));
-    }
-
-    private void heal(EmbeddedCluster cluster) {
-        cluster.nodes().forEach(one -> cluster.nodes().forEach(other -> machines.heal(one.port(), other.port())));
+        hidden.forEach(one -> from.stream().filter(other -> !hidden.contains(other))
+                .forEach(other -> machines.cut(machines.at(one.port()), machines.at(other.port()))));
     }
 
     private static Host enterNewHost() {

@@ -9,7 +9,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.trial.Shards;
 import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -64,13 +63,13 @@ class NextRunnerTest {
     }
 
     private static EmbeddedNode runner(EmbeddedCluster cluster) {
-        return new Shards(cluster).owner(FollowPlan.CLUSTER_HOME);
+        return cluster.nodes().stream().filter(node -> node.view().isMine(FollowPlan.CLUSTER_HOME)).findFirst().orElseThrow();
     }
 
     /** The replica of the runner takes its place. */
     private static void handOver(EmbeddedCluster cluster) {
         EmbeddedNode before = runner(cluster);
-        EmbeddedNode replica = new Shards(cluster).replicaOf(before);
+        EmbeddedNode replica = cluster.node(before == cluster.node(0) ? 3 : 0);
         ask(replica, "CLUSTER", "FAILOVER");
         await().atMost(LONG).until(() -> replica.view().isMine(FollowPlan.CLUSTER_HOME) && !before.view().isMine(FollowPlan.CLUSTER_HOME));
         cluster.awaitOk();

@@ -1,14 +1,9 @@
 package io.granary.tools.following;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNetwork;
-import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.trial.Cuts;
-import io.granary.node.trial.Shards;
+import io.granary.node.trial.JvmCluster;
+import io.granary.node.trial.JvmNode;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -21,8 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The cluster to which applications move. Its nodes fail, its slots move, and its network can be cut. */
-record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements AutoCloseable {
+/** What an operator does with the cluster to which applications move. */
+record MoveTarget(JvmCluster cluster) {
 
     private static final Access ACCESS = Access.within(60_000);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -35,45 +30,24 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
 
     static final long FAILED = -1;
 
-    /** @param sources servers from which a test can cut the nodes off */
-    static NewCluster start(ClusterPlan plan, List<Address> sources) {
-        Cuts cuts = new Cuts();
-        return new NewCluster(cuts.start(plan, sources.stream().map(Address::port).toList()), cuts.network());
-    }
-
     /** The address of a node that runs. */
     String any() {
-        return shards().running().findFirst().orElseThrow().address();
+        return cluster.running().getFirst().embedded().address();
     }
 
     List<Address> addresses() {
-        return nodes.nodes().stream().map(node -> Address.parse(node.address())).toList();
+        return cluster.nodes().stream().map(node -> Address.local(node.port())).toList();
     }
 
-    Shards shards() {
-        return new Shards(nodes);
-    }
-
-    static String ask(EmbeddedNode node, Object... request) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(node.address()), ACCESS)) {
+    static String ask(JvmNode node, Object... request) throws IOException {
+        try (Connection connection = Connection.open(Address.local(node.port()), ACCESS)) {
             return connection.text(request);
         }
     }
 
-    /** Sends a replica CLUSTER FAILOVER, and waits for its promotion. */
-    void promote(EmbeddedNode replica, EmbeddedNode primary) throws IOException {
-        ask(replica, "CLUSTER", "FAILOVER");
-        awaitPromotion(replica, primary);
-    }
-
-    /** Waits until the replica is a primary, and its former primary knows that. */
-    void awaitPromotion(EmbeddedNode replica, EmbeddedNode primary) {
-        await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
-    }
-
     /** Moves slots from the first primary to the second one. */
     void moveSlots(int count) {
-        List<EmbeddedNode> primaries = nodes.nodes().stream().filter(node -> node.view().myself().isPrimary()).toList();
+        List<JvmNode> primaries = cluster.primaries();
         Run.expecting(0, "reshard", any(), "--from", primaries.get(0).id().hex(), "--to", primaries.get(1).id().hex(),
                 "--slots", Integer.toString(count), "--yes");
     }
@@ -105,10 +79,5 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
             });
             assertThat(reached).as("the cluster gets to %s: %s", offsets, follower.state().document()).isTrue();
         }
-    }
-
-    @Override
-    public void close() {
-        nodes.close();
     }
 }
