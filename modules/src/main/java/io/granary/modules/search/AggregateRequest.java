@@ -59,11 +59,12 @@ final class AggregateRequest implements Progress {
             call.pause(this);
             outcome = step(call);
         }
-        if (cursor == null || outcome == Outcome.LAST) {
+        boolean ends = outcome == Outcome.LAST || call.isDryRun();
+        if (cursor == null || ends) {
             close();
         }
         if (cursor != null) {
-            reply.integer(outcome == Outcome.LAST ? NO_ID : keep(cursor, call));
+            reply.integer(ends ? NO_ID : keep(cursor, call));
         }
     }
 

@@ -143,9 +143,8 @@ final class Demands {
                 .mapToLong(key -> multiplied(it, key, key + 3)).sum());
         declare(Kind.UNBOUNDED, "BF.RESERVE BF.INSERT BF.LOADCHUNK CF.RESERVE CF.INSERT CF.INSERTNX CF.LOADCHUNK CMS.INITBYDIM "
                 + "CMS.INITBYPROB TOPK.RESERVE TDIGEST.CREATE", Forecast::createdSketch);
-        // a dry run would leave a cursor behind
-        declare(Kind.SEARCH, "FT.SEARCH FT.AGGREGATE FT.HYBRID FT.PROFILE FT.TAGVALS",
-                it -> find(it, "WITHCURSOR", 3) < it.request().count() ? 0 : it.readItself());
+        // not FT.CURSOR READ, whose dry run would consume the rows
+        declare(Kind.SEARCH, "FT.SEARCH FT.AGGREGATE FT.HYBRID FT.PROFILE FT.TAGVALS", Forecast::readItself);
         declare(Kind.CHANGE, "XREADGROUP", it -> it.measure(GroupReadCommand::requireFirstEntry));
         declare(Kind.CHANGE, "XAUTOCLAIM", it -> onlyIds(it) ? 0 : it.measure(ClaimCommands::requireFirstEntry));
         declare(Kind.CHANGE, "XCLAIM", it -> onlyIds(it) ? 0

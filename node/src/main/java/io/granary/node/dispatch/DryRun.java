@@ -36,6 +36,11 @@ final class DryRun extends AllocationGate {
         budget = services.condition().budget();
         call = new NodeCall(services, services.newPermissions(), new ReplyWriter(replies), outer.random()) {
             @Override
+            public boolean isDryRun() {
+                return true;
+            }
+
+            @Override
             protected boolean removesExpired() {
                 return false;
             }

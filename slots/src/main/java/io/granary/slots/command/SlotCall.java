@@ -382,6 +382,11 @@ public class SlotCall extends KeyLookup {
      */
     public void beginAgain() {}
 
+    /** Whether the body runs only to measure its memory. No client gets the reply, so the body must keep nothing for a later request. */
+    public boolean isDryRun() {
+        return false;
+    }
+
     /** A time for measuring how long something takes. Without a clock, it is that of {@link #nowMs}. */
     public long nanos() {
         return nowMs() * 1_000_000;

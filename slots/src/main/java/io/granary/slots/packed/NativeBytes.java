@@ -10,8 +10,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** A string in native memory that grows when data is appended. It can be cleared and filled again. Only one thread may use it. */
 public final class NativeBytes implements AutoCloseable {
@@ -37,8 +35,6 @@ public final class NativeBytes implements AutoCloseable {
     /** Empty until it is needed, because many strings are never used. */
     private MemorySegment segment = MemorySegment.NULL;
     private long length;
-    /** The long allocations of a lasting string. Their pages go back when it is cleared, and do not wait for the garbage collector. */
-    private List<MemorySegment> uncollected = List.of();
 
     /** Creates a string for the current thread. It must be closed. */
     public NativeBytes() {
@@ -95,8 +91,6 @@ public final class NativeBytes implements AutoCloseable {
         length = 0;
         if (segment.byteSize() > KEPT_BYTES_MAX) {
             move(INITIAL_BYTES);
-            uncollected.forEach(old -> MappedMemory.release(old, 0, old.byteSize()));
-            uncollected = List.of();
         }
     }
 
@@ -185,13 +179,14 @@ public final class NativeBytes implements AutoCloseable {
         MemorySegment spilled = lasts ? null : SpilledBuffers.allocate(bytes, larger);
         MemorySegment moved = spilled != null ? spilled
                 : isLazy(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
-        if (lasts) {
-            uncollected = Stream.concat(uncollected.stream(), Stream.of(moved)).toList();
-        }
         if (isMapped(bytes)) {
             pass((from, at, count) -> Segments.copy(from, at, moved, at, count));
         } else {
             Segments.copy(segment, 0, moved, 0, length);
+        }
+        if (kind == Kind.COLLECTED && isLazy(segment.byteSize())) {
+            // these pages must not wait for the garbage collector, because a forecast counts only the largest allocation
+            MappedMemory.release(segment, 0, segment.byteSize());
         }
         close();
         arena = larger;
