@@ -120,7 +120,8 @@ class EqualDataTest {
     }
 
     private Form create(History history, int owner) {
-        String tag = IntStream.range(0, 100).mapToObj(i -> "{" + history + i + "}")
+        // all tags have the same length, because error replies truncate the arguments that they quote
+        String tag = IntStream.range(10, 100).mapToObj(i -> "{form" + history.ordinal() + i + "}")
                 .filter(each -> isOwner(cluster.node(0), each, owner)).findFirst().orElseThrow();
         boolean promoted = history == History.PROMOTED;
         Form form = new Form(history, tag, nodes.get(promoted ? 3 : 0), nodes.get(promoted ? 1 : 2));
