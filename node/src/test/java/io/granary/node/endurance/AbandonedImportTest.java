@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 class AbandonedImportTest {
 
     /** The target gets the end of the data and the end of the connection at once. It must not become ready after it has cleaned up. */
-    @Simulated(seeds = 2)
+    @Simulated(seeds = 8)
     void aMoveCanBeRepeatedIfItsSourceIsKilledAfterTheLastData() throws IOException {
         try (DurableCluster cluster = new DurableCluster(1000)) {
             cluster.awaitCountedReplicas();
