@@ -187,8 +187,9 @@ final class Execution {
             refusals.reject(caller, unit, new CommandException(String.valueOf(busy.getMessage())), false);
             time.lap();
             return true;
-        } catch (StepEndedException step) {
-            return continueAfter(step, caller, unit);
+        } catch (StepEndedException _) {
+            client(caller).suspension().letOthersRun();
+            return false;
         }
         if (outcome == Outcome.BUSY) {
             return false;
@@ -221,15 +222,6 @@ final class Execution {
         }
         lookUp(caller, unit.command());
         return true;
-    }
-
-    private boolean continueAfter(StepEndedException step, Caller caller, Unit unit) {
-        if (step.collection == null) {
-            client(caller).suspension().letOthersRun();
-            return false;
-        }
-        kept.release();
-        return call.memory().postponed().retryAfter(step.collection, () -> run(caller, unit));
     }
 
     /** Runs a unit of a stream, whose locks are held. */

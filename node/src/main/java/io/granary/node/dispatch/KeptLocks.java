@@ -77,11 +77,6 @@ final class KeptLocks implements AutoCloseable {
         return true;
     }
 
-    /** The command that runs between {@link #take} and {@link #leave}, if any. */
-    @Nullable Command<?> runningCommand() {
-        return running ? Objects.requireNonNull(latest).command() : null;
-    }
-
     private boolean takeFurther(StripeLock lock, Unit unit) {
         return count > 0 && commands < COMMANDS_MAX && isShort(unit.command()) && (lock == locks[count - 1] || lock.tryLock());
     }

@@ -206,7 +206,6 @@ final class LockedExecution {
             refusals.error(String.valueOf(end.getMessage()));
         } catch (MemoryExhaustedException _) {
             replies.rewind(mark);
-            memory.postponed().endStepIfPending();
             refusals.error((memory.wasRefused() ? Errors.BEYOND_LIMIT : Errors.OUT_OF_MEMORY).text());
         } catch (ArgumentTooLongException _) {
             replies.rewind(mark);

@@ -95,11 +95,6 @@ public class NodeCall extends SlotCall {
         kept = locks;
     }
 
-    /** The running command if it has taken the lock of its slot for itself alone; null for a transaction or a woken client. */
-    @Nullable Command<?> lockingCommand() {
-        return kept == null ? null : kept.runningCommand();
-    }
-
     /** Runs commands inside this call. The command of a woken client has no others inside. */
     public NestedExecution nested() {
         return Objects.requireNonNull(nested);

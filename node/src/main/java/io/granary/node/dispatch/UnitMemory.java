@@ -3,6 +3,7 @@ package io.granary.node.dispatch;
 import io.granary.node.client.ClientSession;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryLedger;
+import io.granary.node.process.MemoryMeter.Refusal;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.spool.MappedSpill;
 import io.granary.node.spool.Spills;
@@ -60,7 +61,6 @@ public final class UnitMemory extends AllocationGate {
     private final MemoryBudget budget;
     private final Demands demands;
     private final UnitCleanup cleanup;
-    private final PostponedCollection postponed;
     private @Nullable Forecast forecast;
     /** The call of a script's command, while that runs. */
     private @Nullable NodeCall ofScript;
@@ -95,11 +95,6 @@ public final class UnitMemory extends AllocationGate {
         budget = services.condition().budget();
         demands = services.demands();
         cleanup = new UnitCleanup(services);
-        postponed = new PostponedCollection(call);
-    }
-
-    PostponedCollection postponed() {
-        return postponed;
     }
 
     // ---- commands ----
@@ -149,7 +144,6 @@ public final class UnitMemory extends AllocationGate {
         addedBytes = 0;
         baseBytes = 0;
         cleanup.endUnit();
-        postponed.endUnit();
         if (replySpill != null) {
             replySpill.close();
             replySpill = null;
@@ -352,14 +346,8 @@ public final class UnitMemory extends AllocationGate {
             // the room for the request's own bytes was checked when they arrived
             case DATA -> bytes > 2 * running().request().extent() && lacks(bytes);
             case BUFFER -> interruptible && Demands.isPlainRead(services.table().find(running().request())) && lacks(bytes);
-            case JAVA_HEAP -> reclaimFor(bytes) && lacks(bytes);
+            case JAVA_HEAP -> lacks(bytes, true);
         };
-    }
-
-    @Override
-    public void collect(Runnable collection) {
-        dirty = true;
-        postponed.request(collection);
     }
 
     /** A script can promote garbage faster than housekeeping collects it. */
@@ -369,9 +357,8 @@ public final class UnitMemory extends AllocationGate {
         if (!applies() || fits(bytes)) {
             return false;
         }
-        boolean first = !reclaimed;
+        budget.ledger().releaseForRequest(wrote ? Refusal.AFTER_WRITE : reclaimed ? Refusal.REPEATED : Refusal.FIRST);
         reclaimed = true;
-        collect(() -> budget.ledger().releaseForRequest(first));
         return true;
     }
 
@@ -452,8 +439,13 @@ public final class UnitMemory extends AllocationGate {
         return !(wrote ? outgrowsReserve(all) : budget.refuses(all - reservedBytes));
     }
 
+    /** Garbage must not end a unit halfway. */
     private boolean lacks(long bytes) {
-        boolean lacks = !fits(bytes);
+        return lacks(bytes, wrote);
+    }
+
+    private boolean lacks(long bytes, boolean collectFirst) {
+        boolean lacks = (!collectFirst || reclaimFor(bytes)) && !fits(bytes);
         if (lacks) {
             noteRefusal();
         }

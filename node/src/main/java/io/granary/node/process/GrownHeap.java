@@ -1,5 +1,6 @@
 package io.granary.node.process;
 
+import io.granary.node.process.MemoryMeter.Refusal;
 import java.util.function.LongSupplier;
 
 /**
@@ -40,17 +41,17 @@ final class GrownHeap {
 
     /**
      * Collects for a request that would be refused: after a growth, and once more for the next request, because the
-     * cause of the growth may have ended. Repeated refusals neither collect nor count as occasions.
-     *
-     * @param first whether the request has not asked before
+     * cause of the growth may have ended. A request that has written always collects a large heap. Refusals do not
+     * count as occasions.
      */
-    synchronized void collectForRequest(long worthwhileBytes, boolean first) {
+    synchronized void collectForRequest(long worthwhileBytes, Refusal refusal) {
         long now = bytes.getAsLong();
         survivingBytes = Math.min(survivingBytes, now);
         if (now > survivingBytes + worthwhileBytes) {
             collectIfDue(worthwhileBytes);
-        } else if (first && survivorsUnconfirmed && now > initialBytes + worthwhileBytes) {
-            survivorsUnconfirmed = false;
+        } else if (now > initialBytes + worthwhileBytes
+                && (refusal == Refusal.AFTER_WRITE || (refusal == Refusal.FIRST && survivorsUnconfirmed))) {
+            survivorsUnconfirmed = refusal == Refusal.AFTER_WRITE;
             collect();
         }
     }

@@ -113,9 +113,9 @@ public final class MemoryLedger {
     }
 
     /** See {@link MemoryMeter#releaseForRequest}. It causes a GC pause if the Java heap has grown. */
-    public void releaseForRequest(boolean first) {
+    public void releaseForRequest(MemoryMeter.Refusal refusal) {
         if (meter != null) {
-            meter.releaseForRequest(limit.keptBytes(), first);
+            meter.releaseForRequest(limit.keptBytes(), refusal);
             invalidate();
         }
     }

@@ -29,8 +29,11 @@ public interface MemoryMeter {
     /** Gives unused memory back to the system. It pauses the process only if it can expect to gain so many bytes. */
     void release(long worthwhileBytes);
 
-    /** As {@link #release}, for a request that would be refused, and may ask at any rate. {@code first} marks its first call. */
-    default void releaseForRequest(long worthwhileBytes, boolean first) {
+    /** The refusal that a request faces: its first one, a further one, or one that would end it halfway. */
+    enum Refusal { FIRST, REPEATED, AFTER_WRITE }
+
+    /** As {@link #release}, for a request that would be refused, and may ask at any rate. */
+    default void releaseForRequest(long worthwhileBytes, Refusal refusal) {
         release(worthwhileBytes);
     }
 

@@ -65,8 +65,8 @@ public final class ProcessMemory implements MemoryMeter {
     }
 
     @Override
-    public void releaseForRequest(long worthwhileBytes, boolean first) {
-        heap.collectForRequest(worthwhileBytes, first);
+    public void releaseForRequest(long worthwhileBytes, Refusal refusal) {
+        heap.collectForRequest(worthwhileBytes, refusal);
         trim();
     }
 

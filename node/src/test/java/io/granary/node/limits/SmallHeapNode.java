@@ -50,17 +50,12 @@ final class SmallHeapNode implements AutoCloseable {
 
     /** Collects the garbage, and counts the objects of each class. The collector's fillers for the remaining gaps do not count. */
     Map<String, Long> liveObjects() throws IOException {
-        return Pattern.compile("\\d+: +(\\d+) +\\d+ +(\\S+)").matcher(jcmd("GC.class_histogram")).results()
-                .filter(row -> !row.group(2).contains("jdk.internal.vm.Filler"))
-                .collect(Collectors.toMap(row -> row.group(2), row -> Long.parseLong(row.group(1)), Long::sum));
-    }
-
-    /** Runs a diagnostic command in the JVM, and returns its output. */
-    String jcmd(String command) throws IOException {
         Process jcmd = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(process.pid()), command).redirectErrorStream(true).start();
-        try (BufferedReader output = jcmd.inputReader()) {
-            return output.readAllAsString();
+                Long.toString(process.pid()), "GC.class_histogram").redirectErrorStream(true).start();
+        try (BufferedReader histogram = jcmd.inputReader()) {
+            return Pattern.compile("\\d+: +(\\d+) +\\d+ +(\\S+)").matcher(histogram.readAllAsString()).results()
+                    .filter(row -> !row.group(2).contains("jdk.internal.vm.Filler"))
+                    .collect(Collectors.toMap(row -> row.group(2), row -> Long.parseLong(row.group(1)), Long::sum));
         }
     }
 

@@ -14,10 +14,8 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.limits.LimitsPage.Row;
 import io.granary.resp.Frame;
-import io.granary.slots.command.HeapRoom;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +26,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
-import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -91,6 +88,7 @@ final class SmallHeapTest {
         try (Connection client = node.connect()) {
             reply(client, words("FT.CREATE full PREFIX 1 full: SCHEMA n NUMERIC"));
             assertThat(firstError(client, 40, i -> words("HSET full:" + i + " n " + i + " f", i + text(50 * KB)))).isEmpty();
+            reply(client, "JSON.SET", "texts", "$", "[\"" + text(MB) + "\"]");
             assertThat(error(client, words("CONFIG SET memory-limit 2048"))).contains("at least 96mb");
             client.configure("memory-limit", "96mb");
             try (Connection late = node.connect()) {
@@ -98,6 +96,7 @@ final class SmallHeapTest {
                 assertThat(error(late, "EVAL", script, "0", "1000")).isEmpty();
                 assertThat(error(late, words("FT.AGGREGATE full * LOAD 1 f GROUPBY 1 @f"))).contains("OOM", "memory-limit");
                 assertThat(error(late, words("FT.SEARCH full * NOCONTENT"))).isEmpty();
+                assertThat(error(late, "JSON.MGET", "texts", "$[?(@=~\"^y\")]")).contains("OOM", "memory-limit");
                 for (String command : List.of("SUBSCRIBE", "WATCH")) {
                     assertThat(andReset(late, error(late, words(command, each(5000, i -> "n" + i))))).contains("OOM", "memory-limit");
                 }
@@ -200,25 +199,6 @@ final class SmallHeapTest {
         "local t, s = {}, string.rep('a=a+a ', 2e4) for i = 1, 999 do t[i] = assert(loadstring(s)) end"})
     void scriptsOfSeveralClientsThatNeedTooMuchGetAnError(String script) throws InterruptedException, ExecutionException {
         requireRefusals("EVAL", script, "0");
-    }
-
-    /** Each request is too large for the young generation, and leaves a quarter of the old one as garbage. */
-    @Test
-    void garbageRefusesNoCommandAndIsCollectedOutsideItsBody(@TempDir Path folder) throws IOException {
-        Path recording = folder.resolve("recording.jfr");
-        try (SmallHeapNode recorded = new SmallHeapNode(folder)) {
-            recorded.awaitStart();
-            recorded.jcmd("JFR.start name=gc settings=none +jdk.SystemGC#enabled=true +jdk.SystemGC#stackTrace=true");
-            try (Connection client = recorded.connect()) {
-                for (int i = 0; i < 4; i++) {
-                    assertThat(refusal(client, EVERYTHING, 13 * MB)).isEmpty();
-                }
-            }
-            recorded.jcmd("JFR.stop name=gc filename=" + recording);
-        }
-        assertThat(RecordingFile.readAllEvents(recording).stream().filter(event -> event.getEventType().getName().equals("jdk.SystemGC"))
-                .flatMap(event -> event.getStackTrace().getFrames().stream()).map(frame -> frame.getMethod().getType().getName()))
-                .contains(Dispatcher.class.getName()).doesNotContain(HeapRoom.class.getName());
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.granary.node.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.process.MemoryMeter.Refusal;
 import org.junit.jupiter.api.Test;
 
 class GrownHeapTest {
@@ -35,7 +36,16 @@ class GrownHeapTest {
     void whatARefusedScriptHeldIsCollectedForTheNextRequest() {
         refuseLargeScript();
         alive = 20;
-        heap.collectForRequest(8, true);
+        heap.collectForRequest(8, Refusal.FIRST);
+        assertThat(size).isEqualTo(20);
+    }
+
+    @Test
+    void whatAScriptDropsAfterItsWriteIsCollected() {
+        refuseLargeScript();
+        heap.collectForRequest(8, Refusal.AFTER_WRITE);
+        alive = 20;
+        heap.collectForRequest(8, Refusal.AFTER_WRITE);
         assertThat(size).isEqualTo(20);
     }
 
@@ -43,7 +53,7 @@ class GrownHeapTest {
     void refusalsCostTwoPausesAndDoNotDelayHousekeeping() {
         refuseLargeScript();
         for (int i = 0; i < 5000; i++) {
-            heap.collectForRequest(8, true);
+            heap.collectForRequest(8, Refusal.FIRST);
         }
         assertThat(collections).isEqualTo(2);
         assertThat(collectionsIn(1)).isOne();
@@ -53,7 +63,7 @@ class GrownHeapTest {
         size = 100;
         alive = 100;
         for (int i = 0; i < 5000; i++) {
-            heap.collectForRequest(8, i == 0);
+            heap.collectForRequest(8, i == 0 ? Refusal.FIRST : Refusal.REPEATED);
         }
     }
 

@@ -5,7 +5,7 @@ public enum HeapLimit {
 
     SUBSCRIPTIONS("subscriptions", 4),
     WATCHED_KEYS("watched keys", 8),
-    AWAITED_NAMES("awaited keys and tracking prefixes", 4),
+    AWAITED_NAMES("blocking keys and tracking prefixes", 4),
     FIELD_SETS("prepared fields", 16),
     SEARCHES("searches", 4),
     SCRIPT_TEXT("the text of a script", 128),

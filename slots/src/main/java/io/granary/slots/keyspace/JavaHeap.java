@@ -15,8 +15,8 @@ import java.util.List;
  * generation. If it is too full, the class runs a collection, and measures again. The rest of the old generation and the young one are the
  * reserve for all that threads allocate between two measurements. From any thread.
  *
- * <p>That collection is the last step before an error, and {@link AllocationGate#collect} decides when it runs.
- * A server collects ordinary garbage much earlier, on a thread without locks ({@code IdleMemory}).
+ * <p>That collection is the last step before an error, and may run under a slot's lock. A server collects ordinary
+ * garbage much earlier, on a thread without locks ({@code IdleMemory}).
  */
 public final class JavaHeap {
 
@@ -80,12 +80,7 @@ public final class JavaHeap {
         if (fits(bytes, reserve, withYoung)) {
             return true;
         }
-        AllocationGate gate = AllocationGate.active();
-        if (gate == null) {
-            System.gc();
-        } else {
-            gate.collect(System::gc);
-        }
+        System.gc();
         return fits(bytes, reserve, withYoung);
     }
 

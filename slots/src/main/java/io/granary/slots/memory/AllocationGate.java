@@ -32,15 +32,6 @@ public abstract class AllocationGate {
         return false;
     }
 
-    /**
-     * Decides when a full GC runs that an allocation needs. The caller measures again afterwards.
-     *
-     * @throws MemoryExhaustedException if the command has to release its lock first. It runs again after the collection
-     */
-    public void collect(Runnable collection) {
-        collection.run();
-    }
-
     /** Returns a task in which gates can be installed. Any other thread ignores them. */
     public static Runnable enabledIn(Runnable task) {
         return () -> ScopedValue.where(OF_THREAD, new Holder()).run(task);

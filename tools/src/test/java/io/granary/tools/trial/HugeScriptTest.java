@@ -24,6 +24,14 @@ class HugeScriptTest {
                 assertThat(node.client().cli("EVAL", "for i = 1, 60 do local t = {} for j = 1, 40000 do t[j] = {j} end end", "0"))
                         .isEqualTo("(nil)");
             }
+            node.leaveFree(96L << 20);
+            assertThat(node.client().cli("EVAL", """
+                    redis.call('SET', KEYS[1], 'written')
+                    local kept = string.rep('x', 6e7)
+                    for i = 1, 3 do assert(not pcall(string.rep, 'x', 6e7)) end
+                    kept = nil
+                    return #string.rep('x', 6e7)""", "1", "key"))
+                    .as("after a write, with garbage that has survived collections").isEqualTo("(integer) 60000000");
         }
     }
 
