@@ -76,11 +76,11 @@ class SimulatedStepsTest {
         Plays.simulateCluster(folder, Course.WITHOUT_FILES, Features::few);
     }
 
-    /** Reads are linearizable only with the directive. */
+    /** Reads are linearizable only with the directive. Odd seeds enable it, so that CI always checks them. */
     @Simulated
     @Tag("system")
     void theRepliesOfAClusterAreLinearizable(@TempDir Path folder) throws IOException {
-        Plays.simulateCluster(folder, Course.WITH_FILES, random -> Features.histories(random.nextBoolean()));
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.histories(Simulation.seed() % 2 != 0));
     }
 
     @Simulated
