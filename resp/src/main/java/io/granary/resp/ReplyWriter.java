@@ -150,6 +150,19 @@ public final class ReplyWriter {
         }
     }
 
+    /** Begins a string of so many bytes. Its {@linkplain #bulkPiece pieces} and {@link #endBulk} must follow. */
+    public void beginBulk(long length) {
+        header('$', length);
+    }
+
+    public void bulkPiece(MemorySegment source, long offset, long length) {
+        out.put(source, offset, length);
+    }
+
+    public void endBulk() {
+        lineEnd();
+    }
+
     public void bulkInteger(long value) {
         out.ensure(2 * INTEGER_LINE_BYTES);
         ready('$', Decimal.length(value));

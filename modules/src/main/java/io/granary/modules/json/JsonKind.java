@@ -54,9 +54,7 @@ public final class JsonKind extends ByteKind {
         } else {
             document.at(store.memory(), store.valueOffset(record), store.valueLength(record));
         }
-        try (NativeBytes strings = new NativeBytes()) {
-            write(document.joiningIn(strings), text);
-        }
+        write(document, text);
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.granary.modules.json;
 
-import static io.granary.slots.memory.Layouts.BYTE;
-
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.JsonType;
@@ -33,9 +31,8 @@ final class JsonMerge {
         long end = patch.end(patchAt);
         for (long name = patch.first(patchAt); name < end; ) {
             long value = patch.end(name);
-            if (patch.type(value) != JsonType.NULL && !(object && document.member(at, name(patch, name)) >= 0)) {
-                patch.text(name);
-                out.name(patch.textMemory(), patch.textOffset(), patch.textLength());
+            if (patch.type(value) != JsonType.NULL && !(object && document.member(at, patch.textBytes(name)) >= 0)) {
+                out.name(patch, name);
                 merge(document, -1, patch, value, out);
             }
             name = patch.end(value);
@@ -48,11 +45,10 @@ final class JsonMerge {
         long end = document.end(at);
         for (long name = document.first(at); name < end; ) {
             long value = document.end(name);
-            long change = patch.member(patchAt, name(document, name));
+            long change = patch.member(patchAt, document.textBytes(name));
             long changed = change < 0 ? -1 : patch.end(change);
             if (change < 0 || patch.type(changed) != JsonType.NULL) {
-                document.text(name);
-                out.name(document.textMemory(), document.textOffset(), document.textLength());
+                out.name(document, name);
                 if (change < 0) {
                     out.copy(document, value);
                 } else {
@@ -61,11 +57,6 @@ final class JsonMerge {
             }
             name = document.end(value);
         }
-    }
-
-    private static byte[] name(Document document, long at) {
-        document.text(at);
-        return document.textMemory().asSlice(document.textOffset(), document.textLength()).toArray(BYTE);
     }
 
     /** Appends a member. */

@@ -144,8 +144,9 @@ public final class JsonReply {
     }
 
     static void string(ReplyWriter reply, Document document, long at) {
-        document.text(at);
-        reply.bulk(document.textMemory(), document.textOffset(), document.textLength());
+        reply.beginBulk(document.textLength(at));
+        document.passText(at, reply::bulkPiece);
+        reply.endBulk();
     }
 
     /** Writes an integer, or a double, which is text in RESP2. An integer above 2^63 - 1 is written as a double with all its digits. */

@@ -80,10 +80,8 @@ public final class JsonScalarCommands {
     private static long join(JsonEdit edit, long at, Document added, NativeBytes joined) {
         Document document = edit.document();
         joined.clear();
-        document.text(at);
-        joined.append(document.textMemory(), document.textOffset(), document.textLength());
-        added.text(0);
-        joined.append(added.textMemory(), added.textOffset(), added.textLength());
+        document.passText(at, joined::append);
+        added.passText(0, joined::append);
         int length = (int) joined.length();
         try (NativeBytes value = new NativeBytes()) {
             new DocumentBuilder(value).string(joined.segment(), 0, length);

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,6 +37,24 @@ class JsonDifferentialTest {
             }
         }
         assertThat(large > 0 || textMax < 1000).as("there were large documents").isTrue();
+    }
+
+    @Test
+    void stringsAndNamesMaySpanLeaves() throws Exception {
+        String text = "ä\"\n€x".repeat(20_000);
+        String quoted = mapper.writeValueAsString(text);
+        try (InProcess server = WithModules.server(false, 0)) {
+            ask(server, "JSON.SET", "k", "$", mapper.writeValueAsString(new String[][] {
+                {text, text, "same"}, {text + "b", text + "a", "above"}, {text, text + "a", "below"}}));
+            assertThat(show(ask(server, "JSON.RESP", "k", "$[?(@[0]==@[1])][2]"))).isEqualTo("[same]");
+            assertThat(show(ask(server, "JSON.RESP", "k", "$[?(@[0]>@[1])][2]"))).isEqualTo("[above]");
+            assertThat(show(ask(server, "JSON.RESP", "k", "$[?(@[0]<@[1])][2]"))).isEqualTo("[below]");
+
+            ask(server, "JSON.SET", "k", "$", "{" + quoted + ":1}");
+            ask(server, "JSON.MERGE", "k", "$", "{" + quoted + ":" + quoted + "}");
+            assertThat(show(ask(server, "JSON.GET", "k"))).isEqualTo("{" + quoted + ":" + quoted + "}");
+            assertThat(show(ask(server, "JSON.OBJKEYS", "k"))).isEqualTo("[" + text + "]");
+        }
     }
 
     /** Returns after how many changes the document was a large one. */

@@ -7,9 +7,11 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.memory.AllocationGate;
 
 /**
@@ -92,7 +94,9 @@ final class DryRun extends AllocationGate {
             read.run(call);
             // the rows of a search may hold another copy of its largest buffer
             return tooLarge ? budget.limit().bytes() : replies.size() + (searches ? 2 : 1) * bufferBytes;
-        } catch (RuntimeException _) {
+        } catch (RuntimeException failure) {
+            // a full Java heap, or a full share of it, would end the unit halfway
+            tooLarge |= failure instanceof CommandException error && error.text().contains(JavaHeap.ADVICE);
             // the real command meets any other error again, and answers it
             return tooLarge ? budget.limit().bytes() : 0;
         } finally {

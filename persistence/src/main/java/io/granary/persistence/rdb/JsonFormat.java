@@ -60,9 +60,7 @@ final class JsonFormat implements ModuleFormat {
 
     @Override
     public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
-        try (NativeBytes strings = new NativeBytes()) {
-            write(new Document().at(trees.bytes()).joiningIn(strings), out);
-        }
+        write(new Document().at(trees.bytes()), out);
         return true;
     }
 

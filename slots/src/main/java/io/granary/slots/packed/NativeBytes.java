@@ -34,6 +34,8 @@ public final class NativeBytes implements AutoCloseable {
     private Arena arena;
     /** Empty until it is needed, because many strings are never used. */
     private MemorySegment segment = MemorySegment.NULL;
+    /** The short memory of a lasting string. It is used again after a long string, so that repeated growth leaves no garbage. */
+    private MemorySegment kept = MemorySegment.NULL;
     private long length;
 
     /** Creates a string for the current thread. It must be closed. */
@@ -98,6 +100,10 @@ public final class NativeBytes implements AutoCloseable {
     public MemorySegment resize(long newLength) {
         if (newLength > segment().byteSize()) {
             long capacity = Math.max(newLength, segment.byteSize() * 2);
+            if (kind == Kind.COLLECTED && capacity > KEPT_BYTES_MAX) {
+                // only whole steps can be released
+                capacity = Math.ceilDiv(capacity, MappedMemory.STEP_BYTES) * MappedMemory.STEP_BYTES;
+            }
             long keptBytes = isMapped(segment.byteSize()) ? length : 0;
             AllocationGate.require(AllocationGate.Use.BUFFER, isMapped(capacity) ? newLength - keptBytes : capacity);
             move(capacity);
@@ -178,6 +184,7 @@ public final class NativeBytes implements AutoCloseable {
         boolean lasts = kind == Kind.COLLECTED && isLazy(bytes);
         MemorySegment spilled = lasts ? null : SpilledBuffers.allocate(bytes, larger);
         MemorySegment moved = spilled != null ? spilled
+                : bytes <= kept.byteSize() ? kept
                 : isLazy(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
         if (isMapped(bytes)) {
             pass((from, at, count) -> Segments.copy(from, at, moved, at, count));
@@ -187,6 +194,8 @@ public final class NativeBytes implements AutoCloseable {
         if (kind == Kind.COLLECTED && isLazy(segment.byteSize())) {
             // these pages must not wait for the garbage collector, because a forecast counts only the largest allocation
             MappedMemory.release(segment, 0, segment.byteSize());
+        } else if (lasts) {
+            kept = segment;
         }
         close();
         arena = larger;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -70,6 +72,43 @@ class HugeTransactionTest {
             assertThat(exec(node, 32, "INCR {k}runs; FT.CURSOR READ {k}jobs " + cursor + "; DEL {k}long").items())
                     .extracting(Frame::isError).containsExactly(false, true, true);
             assertThat(node.client().cli("PROBLEMS")).contains("after its first write");
+        }
+    }
+
+    /** The row fits into the free memory, but not into the part of the Java heap that searches may use. */
+    @Test
+    void aSearchThatExceedsTheJavaHeapIsRefusedBeforeTheFirstWrite(@TempDir Path directory) throws IOException {
+        try (LimitedNode node = new LimitedNode(directory, "appendonly=no")) {
+            node.start(false);
+            node.takeAllSlots();
+            node.ask("FT.CREATE {k}jobs ON JSON PREFIX 1 {k} SCHEMA $.n AS n NUMERIC");
+            node.ask("JSON.SET {k}long $ {\"n\":1,\"text\":\"" + "x".repeat(4 << 20) + "\"}");
+            String search = "FT.AGGREGATE {k}jobs * LOAD 90"
+                    + IntStream.range(0, 30).mapToObj(i -> " $.text AS copy" + i).collect(Collectors.joining()) + " SORTBY 1 @copy0";
+
+            assertThat(exec(node, 370, "INCR {k}runs; " + search)).asString().contains("EXECABORT");
+            assertThat(node.ask("EXISTS {k}runs").text()).isEqualTo("0");
+        }
+    }
+
+    /** These reads create so few objects that no garbage collection frees their native memory in time. */
+    @Test
+    void repeatedReadsOfLongJsonStringsStayWithinTheLimit(@TempDir Path directory) throws IOException {
+        try (LimitedNode node = new LimitedNode(directory, "appendonly=no")) {
+            node.start(false);
+            node.takeAllSlots();
+            for (int length : new int[] {10_000, 1_500_000, 10_000_000}) {
+                String document = Collections.nCopies(Math.max(1, 1_500_000 / length), '"' + "x".repeat(length) + '"').toString()
+                        .replace(" ", "");
+                node.limit(LimitedNode.WIDE_BYTES);
+                node.ask("JSON.SET document $ " + document);
+                node.leaveFree(64 * MB);
+                for (long bytes = 0; bytes < 200 * MB; bytes += document.length()) {
+                    assertThat(node.ask("JSON.GET document").text().length()).as("strings of %d bytes", length)
+                            .isEqualTo(document.length());
+                }
+                assertThat(node.excessBytes()).as("strings of %d bytes", length).isNegative();
+            }
         }
     }
 }

@@ -1,7 +1,5 @@
 package io.granary.modules.json.document;
 
-import io.granary.slots.memory.Layouts;
-import java.lang.foreign.MemorySegment;
 import java.util.OptionalInt;
 
 /** Compares values of documents. */
@@ -23,7 +21,7 @@ public final class Comparisons {
             case BOOLEAN -> one.isTrue(at) == other.isTrue(otherAt);
             case INTEGER -> one.integer(at) == other.integer(otherAt) && one.isUnsigned(at) == other.isUnsigned(otherAt);
             case NUMBER -> one.number(at) == other.number(otherAt);
-            case STRING -> compareTexts(one, at, other, otherAt) == 0;
+            case STRING -> one.compareText(at, other, otherAt) == 0;
             case ARRAY -> one.count(at) == other.count(otherAt) && areElementsEqual(one, at, other, otherAt);
             case OBJECT -> one.count(at) == other.count(otherAt) && areMembersEqual(one, at, other, otherAt);
         };
@@ -45,9 +43,7 @@ public final class Comparisons {
         long end = one.end(at);
         for (long name = one.first(at); name < end; ) {
             long value = one.end(name);
-            one.text(name);
-            byte[] text = one.textMemory().asSlice(one.textOffset(), one.textLength()).toArray(Layouts.BYTE);
-            long member = other.member(otherAt, text);
+            long member = other.member(otherAt, one.textBytes(name));
             if (member < 0 || !areEqual(one, value, other, other.end(member))) {
                 return false;
             }
@@ -72,7 +68,7 @@ public final class Comparisons {
         return switch (type) {
             case NULL -> OptionalInt.of(0);
             case BOOLEAN -> OptionalInt.of(Boolean.compare(one.isTrue(at), other.isTrue(otherAt)));
-            case STRING -> OptionalInt.of(compareTexts(one, at, other, otherAt));
+            case STRING -> OptionalInt.of(one.compareText(at, other, otherAt));
             default -> OptionalInt.empty();
         };
     }
@@ -87,14 +83,5 @@ public final class Comparisons {
         double left = one.number(at);
         double right = other.number(otherAt);
         return left < right ? -1 : left > right ? 1 : 0;
-    }
-
-    private static int compareTexts(Document one, long at, Document other, long otherAt) {
-        one.text(at);
-        MemorySegment memory = one.textMemory();
-        long offset = one.textOffset();
-        int length = one.textLength();
-        other.text(otherAt);
-        return Layouts.compare(memory, offset, length, other.textMemory(), other.textOffset(), other.textLength());
     }
 }

@@ -4,9 +4,9 @@ import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.ByteTree;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +33,8 @@ public final class Document {
     private long length;
 
     // The string that was found last.
-    private MemorySegment textMemory = MemorySegment.NULL;
     private long textOffset;
     private int textLength;
-    private @Nullable NativeBytes joining;
 
     /** Selects a document that lies in one piece. */
     public Document at(MemorySegment segment, long offset, long bytes) {
@@ -59,12 +57,6 @@ public final class Document {
         tree = bytes;
         memory = bytes.memory();
         moved();
-        return this;
-    }
-
-    /** Sets a buffer for strings that lie in several leaves. Without it, their copies stay until a garbage collection. */
-    public Document joiningIn(NativeBytes buffer) {
-        joining = buffer;
         return this;
     }
 
@@ -120,14 +112,36 @@ public final class Document {
 
     /** Appends the bytes from one position to another to a string. */
     public void copy(long first, long end, NativeBytes into) {
+        pass(first, end, into::append);
+    }
+
+    private void pass(long first, long end, NativeBytes.Pieces receiver) {
         for (long at = first; at < end; ) {
-            if (at < from || at >= to) {
-                move(at);
-            }
-            long count = Math.min(end, to) - at;
-            into.append(memory, base + at, count);
+            int count = piece(at, end);
+            receiver.take(memory, base + at, count);
             at += count;
         }
+    }
+
+    /** Moves the window to a position. Returns how many of the bytes from there to {@code end} it contains. */
+    private int piece(long at, long end) {
+        if (at < from || at >= to) {
+            move(at);
+        }
+        return (int) Math.min(Math.min(end, to) - at, Integer.MAX_VALUE);
+    }
+
+    private byte[] toArray(long first, long end) {
+        if (end > length) {
+            throw new IllegalStateException("a string ends after its document");
+        }
+        byte[] bytes = new byte[(int) (end - first)];
+        for (long at = first; at < end; ) {
+            int count = piece(at, end);
+            MemorySegment.copy(memory, BYTE, base + at, bytes, (int) (at - first), count);
+            at += count;
+        }
+        return bytes;
     }
 
     // -- arrays of short numbers
@@ -350,19 +364,44 @@ public final class Document {
 
     /**
      * Finds the bytes of a string. {@link #textMemory}, {@link #textOffset} and {@link #textLength} then tell where they are,
-     * until another method is called.
+     * until another method is called. Returns false for a string of a large document that has to be read in pieces.
      */
-    public void text(long at) {
-        int header = textHeader(at);
+    boolean text(long at) {
+        long first = at + textHeader(at);
         long end = end(at);
-        textLength = (int) (end - at - header);
-        if (at + header >= from && end <= to) {
-            textMemory = memory;
-            textOffset = base + at + header;
-        } else {
-            textMemory = joined(at + header, end);
-            textOffset = 0;
+        textLength = (int) (end - first);
+        textOffset = base + first;
+        return first >= from && end <= to;
+    }
+
+    /** Passes the bytes of a string on without a copy, one piece for each leaf. */
+    public void passText(long at, NativeBytes.Pieces receiver) {
+        pass(at + textHeader(at), end(at), receiver);
+    }
+
+    /** A copy of a string on the Java heap. */
+    public byte[] textBytes(long at) {
+        return toArray(at + textHeader(at), end(at));
+    }
+
+    /** Compares the bytes of two strings. The other document may be this one. */
+    int compareText(long at, Document other, long otherAt) {
+        long next = at + textHeader(at);
+        long end = end(at);
+        long otherNext = otherAt + other.textHeader(otherAt);
+        long otherEnd = other.end(otherAt);
+        while (next < end && otherNext < otherEnd) {
+            int count = piece(next, end);
+            long address = base + next;
+            count = Math.min(count, other.piece(otherNext, otherEnd));
+            int order = Layouts.compare(memory, address, count, other.memory, other.base + otherNext, count);
+            if (order != 0) {
+                return order;
+            }
+            next += count;
+            otherNext += count;
         }
+        return Long.compare(end - next, otherEnd - otherNext);
     }
 
     /** Whether a string is valid UTF-8. The string is not copied, so the check of a large document needs no memory. */
@@ -375,7 +414,8 @@ public final class Document {
             at += Utf8.asciiBytes(memory, base + at, base + Math.min(end, to));
             if (at < Math.min(end, to)) {
                 long last = Math.min(end, at + Utf8.BYTES_MAX);
-                int character = last <= to ? Utf8.length(memory, base + at, base + last) : Utf8.length(joined(at, last), 0, last - at);
+                int character = last <= to ? Utf8.length(memory, base + at, base + last)
+                        : Utf8.length(Layouts.nativeCopy(toArray(at, last)), 0, last - at);
                 if (character == 0) {
                     return false;
                 }
@@ -385,32 +425,15 @@ public final class Document {
         return true;
     }
 
-    /** Copies a string that lies in several leaves. */
-    private MemorySegment joined(long first, long end) {
-        if (end > length) {
-            throw new IllegalStateException("a string ends after its document");
-        }
-        MemorySegment copy = joining == null ? Arena.ofAuto().allocate(Math.max(1, end - first)) : joining.resize(end - first);
-        for (long at = first; at < end; ) {
-            if (at < from || at >= to) {
-                move(at);
-            }
-            long count = Math.min(end, to) - at;
-            MemorySegment.copy(memory, base + at, copy, at - first, count);
-            at += count;
-        }
-        return copy;
+    MemorySegment textMemory() {
+        return memory;
     }
 
-    public MemorySegment textMemory() {
-        return textMemory;
-    }
-
-    public long textOffset() {
+    long textOffset() {
         return textOffset;
     }
 
-    public int textLength() {
+    int textLength() {
         return textLength;
     }
 

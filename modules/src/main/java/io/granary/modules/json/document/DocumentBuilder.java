@@ -132,6 +132,12 @@ public final class DocumentBuilder {
 
     /** Adds a string, or the name of a member. Only a stored name may be other bytes than UTF-8. */
     public void string(MemorySegment bytes, long offset, int length) {
+        stringHeader(length);
+        long at = out.length();
+        Layouts.copy(bytes, offset, out.resize(at + length), at, length);
+    }
+
+    private void stringHeader(int length) {
         if (length <= Form.SHORT_STRING_BYTES_MAX) {
             form(Form.SHORT_STRING + length);
         } else if (length <= Form.SHORT_MAX) {
@@ -141,13 +147,18 @@ public final class DocumentBuilder {
             form(Form.LONG_STRING);
             little(length, Integer.BYTES);
         }
-        long at = out.length();
-        Layouts.copy(bytes, offset, out.resize(at + length), at, length);
     }
 
     /** Adds the name of a member. Its value must follow. */
     public void name(MemorySegment bytes, long offset, int length) {
         string(bytes, offset, length);
+        counts[depth]++;
+    }
+
+    /** As the other method, for a name in a document. */
+    public void name(Document from, long at) {
+        stringHeader((int) from.textLength(at));
+        from.passText(at, out::append);
         counts[depth]++;
     }
 

@@ -76,6 +76,10 @@ public final class TextWriter {
     /** Writes the name of a member. */
     public void name(MemorySegment bytes, long offset, long length) {
         text(bytes, offset, length);
+        colon();
+    }
+
+    private void colon() {
         character(':');
         append(layout.space);
     }
@@ -119,10 +123,7 @@ public final class TextWriter {
             case BOOLEAN -> word(document.isTrue(at) ? "true" : "false");
             case INTEGER -> integer(document, at);
             case NUMBER -> number(document, at);
-            case STRING -> {
-                document.text(at);
-                text(document.textMemory(), document.textOffset(), document.textLength());
-            }
+            case STRING -> text(document, at);
             case ARRAY -> {
                 return array(document, at);
             }
@@ -151,8 +152,8 @@ public final class TextWriter {
         long first = document.first(at);
         for (long next = first; next < end; ) {
             separate(next == first);
-            document.text(next);
-            name(document.textMemory(), document.textOffset(), document.textLength());
+            text(document, next);
+            colon();
             next = write(document, document.end(next));
         }
         end('}', first == end);
@@ -183,6 +184,20 @@ public final class TextWriter {
 
     // -- strings
 
+    private void text(Document document, long at) {
+        if (document.text(at)) {
+            text(document.textMemory(), document.textOffset(), document.textLength());
+            return;
+        }
+        // the buffer grows once, not piece by piece
+        long from = out.length();
+        out.resize(from + document.textLength() + 2);
+        out.resize(from);
+        character('"');
+        document.passText(at, this::escaped);
+        character('"');
+    }
+
     private void text(MemorySegment bytes, long offset, long length) {
         long from = out.length();
         long end = offset + length;
@@ -195,6 +210,13 @@ public final class TextWriter {
             return;
         }
         out.resize(from + 1);
+        escaped(bytes, offset, length);
+        character('"');
+    }
+
+    private void escaped(MemorySegment bytes, long offset, long length) {
+        long end = offset + length;
+        long next = plain(bytes, offset, end);
         long plain = offset;
         while (next < end) {
             out.append(bytes, plain, next - plain);
@@ -203,7 +225,6 @@ public final class TextWriter {
             next = plain(bytes, plain, end);
         }
         out.append(bytes, plain, end - plain);
-        character('"');
     }
 
     /** The position of the next byte that needs an escape, or the end. */

@@ -57,8 +57,7 @@ public final class ValueCopy {
         long end = from.end(at);
         for (long next = from.first(at); next != end; ) {
             if (type == JsonType.OBJECT) {
-                from.text(next);
-                into.name(from.textMemory(), from.textOffset(), from.textLength());
+                into.name(from, next);
                 next = from.end(next);
             }
             next = copy(next);

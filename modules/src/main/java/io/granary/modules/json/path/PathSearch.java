@@ -8,7 +8,6 @@ import io.granary.modules.json.document.JsonType;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.RegexLimits;
-import io.granary.slots.memory.Layouts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -352,14 +351,12 @@ public final class PathSearch {
     }
 
     private String text(Document of, long at) {
-        of.text(at);
-        if (of.textLength() > SHORT_TEXT_BYTES) {
+        if (of.textLength(at) > SHORT_TEXT_BYTES) {
             // the bytes, and characters of up to two bytes
-            HeapRoom.require(3L * of.textLength());
+            HeapRoom.require(3L * of.textLength(at));
             shared.longText = true;
         }
-        byte[] bytes = of.textMemory().asSlice(of.textOffset(), of.textLength()).toArray(Layouts.BYTE);
-        return new String(bytes, StandardCharsets.UTF_8);
+        return new String(of.textBytes(at), StandardCharsets.UTF_8);
     }
 
     private interface ValueTest {

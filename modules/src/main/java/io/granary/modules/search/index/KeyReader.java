@@ -330,10 +330,7 @@ public final class KeyReader {
 
     private static String text(Document document, long at) {
         requireRoom(document.textLength(at));
-        document.text(at);
-        byte[] bytes = new byte[document.textLength()];
-        MemorySegment.copy(document.textMemory(), Layouts.BYTE, document.textOffset(), bytes, 0, bytes.length);
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+        return new String(document.textBytes(at), StandardCharsets.ISO_8859_1);
     }
 
     // -- for the index
