@@ -121,6 +121,8 @@ class PairTest extends TwoSites {
         assertThat(eu.sum("stats", "sync_full")).isEqualTo(2);
 
         us.returnEmpty();
+        // the active site polls its standby once a second, and accepts another one only when it has missed it
+        soon(() -> assertThat(eu.ask("INFO", "following")).containsPattern("site_other_state:(silent|none)"));
         granary("follow", eu.address(), us.address(), "--standby");
         assertFollows("replaced");
     }

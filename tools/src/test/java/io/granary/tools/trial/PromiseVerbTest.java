@@ -229,7 +229,8 @@ class PromiseVerbTest extends ClusterStories {
         }
         TrialNode weak = cluster.nodes().getLast();
         String plain = newcomer().address().toString();
-        assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT);
+        // unlike the CLI, CONFIG SET does not wait until the voters have stored the in-sync sets
+        await().atMost(LONG).untilAsserted(() -> assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT));
 
         weak.ask("CONFIG", "SET", "cluster-linearizable-reads", "no");
         assertThat(weak.log()).content().contains("changed cluster-linearizable-reads from yes to no");
