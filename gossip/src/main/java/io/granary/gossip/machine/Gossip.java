@@ -320,15 +320,19 @@ public final class Gossip {
         manual.step();
     }
 
-    private List<Output> outputs() {
-        state.data.tellShard();
-        role.tellPromotion();
+    private void publishChanges() {
         if (state.takeHealthChanged()) {
             health.update();
         }
         if (state.takeViewChanged()) {
             state.out.add(new Output.Publish(views.view()));
         }
+    }
+
+    private List<Output> outputs() {
+        state.data.tellShard();
+        role.tellPromotion();
+        publishChanges();
         safety.tellLease();
         role.tellDemotion();
         manual.tellResumption();
@@ -406,6 +410,9 @@ public final class Gossip {
         if (absenceMs > state.settings.nodeTimeoutMs() && state.myself.ownsSlots()) {
             state.warning("This process stood still for longer than the node timeout: its slots may have another owner now");
             health.doubt();
+            // the input may name the successor, and the node must not take that for a planned failover
+            state.changed();
+            publishChanges();
         }
     }
 

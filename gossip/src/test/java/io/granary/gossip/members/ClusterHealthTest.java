@@ -8,11 +8,16 @@ import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.Output;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
+import io.granary.gossip.machine.Peer;
+import io.granary.slots.SlotSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ClusterHealthTest {
 
@@ -133,5 +138,27 @@ final class ClusterHealthTest {
         assertFalse(paused.view.ok());
         neighbourhood.pass(4000);
         assertTrue(paused.view.ok());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPrimaryThatStoodStillStopsServingBeforeItReadsItsFirstMessage(boolean replaced) {
+        Peer.Subject paused = Peer.Subject.fresh();
+        paused.ask(new OperatorRequest.AddSlots(Neighbourhood.share(0, 2)));
+        Peer other = new Peer(paused, '7');
+        other.configEpoch = 5;
+        other.slots = SlotSet.of(Neighbourhood.share(1, 2));
+        other.ping();
+        paused.pass(100);
+        assertTrue(paused.view.ok());
+
+        paused.outputs.clear();
+        paused.nowMs += 1500;
+        if (replaced) {
+            other.slots = SlotSet.of(Neighbourhood.share(0, 1));
+        }
+        other.ping();
+        assertTrue(paused.outputs.stream().anyMatch(output -> output instanceof Output.Publish(var view) && view.isMine(0) && !view.ok()));
+        assertEquals(replaced, paused.view.ok());
     }
 }

@@ -182,7 +182,10 @@ public final class StandaloneEntrance implements StandaloneClients {
      * @param state the state of a session that another node has begun, or null
      */
     void serve(Channel client, boolean secured, @Nullable String user, @Nullable String state) {
-        outage = false;
+        // an outage may have begun since the caller has seen this node as the owner
+        if (outage && isServedHere()) {
+            outage = false;
+        }
         wasOwner.set(true);
         ClientProfile profile = ClientProfile.of(client, clock.unixMs());
         profile.secured(secured);

@@ -147,7 +147,8 @@ class JobQueueTest {
         assertThat(queue.finish()).as("repeated jobs").isZero();
     }
 
-    @Simulated
+    /** With some seeds, the news of the failover is read before the first tick. */
+    @Simulated(seeds = 12)
     void aPrimaryThatWasReplacedDuringAPauseForwardsNoStalePop() {
         start("at-least-once");
         try (Connection worker = Connection.raw(ports.get(cluster.p1))) {
