@@ -182,7 +182,8 @@ class AppendOnlyFileTest {
             }
             try (LiveServer again = start(Kind.GRANARY); Connection client = again.connect()) {
                 for (Writer writer : writers) {
-                    assertThat(writer.history().checkRegister(Integer.valueOf(client.ask("GET", writer.key(0)).text()))).isEmpty();
+                    int last = writer.history().acknowledged().getLast();
+                    assertThat(Integer.valueOf(client.ask("GET", writer.key(0)).text())).isBetween(last, last + 1);
                 }
             }
         }
@@ -281,7 +282,10 @@ class AppendOnlyFileTest {
             assertThat(client.ask("BGREWRITEAOF").text()).isEqualTo("Background append only file rewriting started");
             await().until(() -> info(client, "aof_rewrite_in_progress").equals("0") && !Files.exists(increment(1)));
             assertThat(info(client, "aof_last_bgrewrite_status")).isEqualTo("ok");
-            assertThat(info(client, "aof_base_size")).isEqualTo(info(client, "aof_current_size"));
+            // another thread writes the header of the incremental file, before or after the end of the rewrite
+            long base = Files.size(folder.resolve("appendonlydir/appendonly.aof.2.base.rdb"));
+            assertThat(Long.valueOf(info(client, "aof_base_size"))).isIn(base, base + Files.size(increment(2)));
+            await().until(() -> Long.parseLong(info(client, "aof_current_size")) == base + Files.size(increment(2)));
             client.ask("MULTI");
             client.ask("BGREWRITEAOF");
             assertThat(client.ask("EXEC").toString()).contains("Background append only file rewriting scheduled");
