@@ -32,14 +32,14 @@ public final class FailoverBench implements Callable<Integer> {
     private enum Trial { KILLED, CUT, PLANNED, SENTINEL_KILLED, SENTINEL_CUT, JOBS }
 
     private enum Row {
-        KILLED("killed: seconds until the shard takes writes", "%.2f"),
-        CUT_OFF("cut off: seconds until the shard takes writes", "%.2f"),
-        LOST("cut off: seconds in which it acknowledges writes that are lost", "%.2f"),
-        PLANNED("planned failover: longest wait of a writer, ms", "%.0f"),
-        ONE_KILLED("one shard with Sentinels, killed: seconds without writes", "%.2f"),
+        KILLED("killed: failover time, s", "%.2f"),
+        CUT_OFF("partitioned: failover time, s", "%.2f"),
+        LOST("partitioned: window of lost writes, s", "%.2f"),
+        PLANNED("planned failover: maximum write latency, ms", "%.0f"),
+        ONE_KILLED("one shard with Sentinels, killed: failover time, s", "%.2f"),
         ONE_KILLED_LOST("one shard with Sentinels, killed: lost writes", "%.0f"),
-        ONE_CUT_OFF("one shard with Sentinels, cut off: seconds without writes", "%.2f"),
-        ONE_CUT_OFF_LOST("one shard with Sentinels, cut off: lost writes", "%.0f"),
+        ONE_CUT_OFF("one shard with Sentinels, partitioned: failover time, s", "%.2f"),
+        ONE_CUT_OFF_LOST("one shard with Sentinels, partitioned: lost writes", "%.0f"),
         PAUSE_LOST("both replicas pause: lost jobs", "%.0f"),
         PAUSE_REPEATED("both replicas pause: repeated jobs", "%.0f"),
         KILL_LOST("killed: lost jobs", "%.0f"),
