@@ -300,7 +300,7 @@ final class Join extends ChannelInboundHandlerAdapter {
         if (upstream != null || refusal != null || !active) {
             return;
         }
-        if (dismissed || entrance.isDraining() || hasAbandonedPop() || (ownSession && entrance.endsOwnSessions())) {
+        if (dismissed || entrance.isDraining() || hasAbandonedPop()) {
             closeLingering();
             return;
         }
@@ -311,6 +311,11 @@ final class Join extends ChannelInboundHandlerAdapter {
         NodeView node = entrance.owner();
         if (node == null) {
             lookAgain();
+            return;
+        }
+        // only after the owner was read, because an outage is noted before its successor is published
+        if (ownSession && entrance.endsOwnSessions()) {
+            closeLingering();
             return;
         }
         Channel prepared = entrance.prepared().take(node);

@@ -83,7 +83,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** Whether Sentinel clients may have come here because this node was the owner. */
     private final AtomicBoolean wasOwner = new AtomicBoolean();
     /** Whether the server has been unavailable since this node last served a client. A planned change has no such gap. */
-    private volatile boolean outage;
+    private final AtomicBoolean outage = new AtomicBoolean();
     private volatile boolean draining;
 
     /**
@@ -183,8 +183,8 @@ public final class StandaloneEntrance implements StandaloneClients {
      */
     void serve(Channel client, boolean secured, @Nullable String user, @Nullable String state) {
         // an outage may have begun since the caller has seen this node as the owner
-        if (outage && isServedHere()) {
-            outage = false;
+        if (outage.getAndSet(false) && !isServedHere()) {
+            outage.set(true);
         }
         wasOwner.set(true);
         ClientProfile profile = ClientProfile.of(client, clock.unixMs());
@@ -314,7 +314,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     public void look() {
         NodeId id = ownerId();
         if (id == null) {
-            outage = !isServedHere();
+            outage.set(!isServedHere());
         }
         joins.forEach(join -> join.ownerIs(id));
         returnSentinelClients();
@@ -350,7 +350,7 @@ public final class StandaloneEntrance implements StandaloneClients {
      * read timeout of the worker expires while the reply is in transit.
      */
     boolean endsOwnSessions() {
-        return outage && owner() != null && pops().atLeastOnce();
+        return outage.get() && pops().atLeastOnce();
     }
 
     boolean isDraining() {
