@@ -50,6 +50,8 @@ public final class UnitMemory extends AllocationGate {
     private static final long MACHINE_STEP_BYTES = 8L << 20;
     /** A script has a reply in a buffer, as Lua values, and perhaps in its own reply. */
     private static final int COPIES_IN_SCRIPT = 3;
+    /** A script can catch refusals without end. Only so many may each force a full GC. */
+    private static final int URGENT_REFUSALS_MAX = 8;
     private static final long DRAIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final long DRAIN_POLL_NANOS = 100_000;
     /** The JVM frees the memory of finished compilations every five seconds. */
@@ -77,6 +79,7 @@ public final class UnitMemory extends AllocationGate {
     /** As {@link #wrote()}, but not for effects on the connection or the server, such as that of SELECT. */
     private boolean changedData;
     private boolean refused;
+    private long refusals;
     private boolean waitedInVain;
     private boolean reclaimed;
     /** Whether the latest command has allocated a long buffer. */
@@ -138,6 +141,7 @@ public final class UnitMemory extends AllocationGate {
         changedData = false;
         waitedInVain = false;
         reclaimed = false;
+        refusals = 0;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
@@ -357,7 +361,8 @@ public final class UnitMemory extends AllocationGate {
         if (!applies() || fits(bytes)) {
             return false;
         }
-        budget.ledger().releaseForRequest(wrote ? Refusal.AFTER_WRITE : reclaimed ? Refusal.REPEATED : Refusal.FIRST);
+        boolean urgent = wrote && refusals < URGENT_REFUSALS_MAX;
+        budget.ledger().releaseForRequest(urgent ? Refusal.AFTER_WRITE : reclaimed ? Refusal.REPEATED : Refusal.FIRST);
         reclaimed = true;
         return true;
     }
@@ -475,6 +480,7 @@ public final class UnitMemory extends AllocationGate {
     private void noteRefusal() {
         dirty = true;
         refused = true;
+        refusals++;
     }
 
     /** No limit refuses a change from a file or a primary, because the copies would then differ. */

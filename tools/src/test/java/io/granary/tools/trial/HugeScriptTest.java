@@ -32,6 +32,14 @@ class HugeScriptTest {
                     kept = nil
                     return #string.rep('x', 6e7)""", "1", "key"))
                     .as("after a write, with garbage that has survived collections").isEqualTo("(integer) 60000000");
+            long before = node.info("everything", "jvm_gc_count");
+            assertThat(node.client().cli("EVAL", """
+                    redis.call('SET', KEYS[1], 'written')
+                    local kept = string.rep('x', 6e7)
+                    for i = 1, 200 do assert(not pcall(string.rep, 'x', 6e7)) end
+                    return #kept""", "1", "key")).isEqualTo("(integer) 60000000");
+            assertThat(node.info("everything", "jvm_gc_count") - before)
+                    .as("collections for 200 errors that a script catches").isLessThan(100);
         }
     }
 
