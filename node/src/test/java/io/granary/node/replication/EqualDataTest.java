@@ -39,7 +39,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 class EqualDataTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final List<String> DIGESTS = List.of("DEBUG DIGEST-VALUE % %other");
+    /** As in Redis, a digest includes an expired key until a lookup or the active expiry has deleted it. */
+    private static final List<String> DIGESTS = List.of("EXISTS % %other", "DEBUG DIGEST-VALUE % %other");
     private static final List<String> RESET = List.of("COPY %first % REPLACE", "DEL %other");
 
     /** Many requests from the synopsis destroy the value, so it is reset after so many. */
