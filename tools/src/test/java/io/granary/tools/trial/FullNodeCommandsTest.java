@@ -54,8 +54,6 @@ class FullNodeCommandsTest {
                 redis.call('COPY', KEYS[1], KEYS[2] .. copy, 'REPLACE')
                 redis.call('DEL', KEYS[3] .. copy)
             end""";
-    /** Its reply for one record becomes a quarter of a million Lua values, for which a script may be refused. */
-    private static final String LISTS_BITS = "BITRANGEINTARRAY";
     private static final String ORIGINAL = "{k}original";
     /** These commands need a payload, a number, a missing key or other state. Their requests run, but may all get an error. */
     private static final String WITHOUT_REQUEST = "RESTORE.*|.*LOAD(CHUNK|VALUE|PARTS)|HIMPORT SET|HSETC|BITCONVERT|BITROAROP|H?INCR.*"
@@ -167,7 +165,7 @@ class FullNodeCommandsTest {
                     boolean chosen = form == Form.ALONE && !invalid && outcomes.add(isRefusal(reply));
                     if ((chosen || form == Form.TRANSACTION) && isRefusal(reply) && command.name().matches(raised)) {
                         raiseUntilAccepted(value, form, request);
-                    } else if (chosen && value.isRecord() && !command.name().equals(LISTS_BITS)) {
+                    } else if (chosen && value.isRecord()) {
                         checkOnCopies(value, command, request);
                     }
                     if (command.is(CommandFlag.WRITE) && (value.isRecord() || !shape().equals(fresh))) {

@@ -15,14 +15,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -33,8 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Moves a value of 500 MB of each type while a client changes it, to a target with a replica and an append-only file. Then the file
  * is rewritten, and the replica gets the value again in a full sync. Prints the peak memory of the processes.
- * The properties {@code granary.megabytes} and {@code granary.types} choose another size and some of the types. With
- * {@code granary.sample}, the seed chooses so many types.
+ * The properties {@code granary.megabytes} and {@code granary.types} choose another size and some of the types.
  */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
@@ -52,12 +48,7 @@ class HugeValuesMoveTest {
 
     static List<LargeValue> types() {
         String chosen = System.getProperty("granary.types");
-        if (chosen != null) {
-            return Stream.of(chosen.split(",", -1)).map(LargeValue::valueOf).toList();
-        }
-        List<LargeValue> all = Arrays.asList(LargeValue.values());
-        Collections.shuffle(all, new Random(Long.getLong("granary.seed", 1)));
-        return all.stream().limit(Integer.getInteger("granary.sample", all.size())).toList();
+        return chosen == null ? List.of(LargeValue.values()) : List.of(chosen.split(",", -1)).stream().map(LargeValue::valueOf).toList();
     }
 
     @ParameterizedTest
