@@ -200,8 +200,11 @@ class FullNodeCommandsTest {
 
     /** No command adds much to a record, so the script fits unless it leaves the copies expanded. */
     private void checkOnCopies(LargeValue value, Command<?> command, String request) throws IOException {
-        if (isRefusal(check(value, Form.SCRIPT_ON_COPIES, value.copies() + " " + request, FREE_BYTES))) {
-            violated(value + ", " + request + ": refused for the copies");
+        // The offsets of all bits are 5 MB of Lua values, for which a script may be refused without any compression.
+        String withShortReply = request.replaceFirst("^(BITRANGEINTARRAY .*) -1$", "$1 9999");
+        Frame reply = check(value, Form.SCRIPT_ON_COPIES, value.copies() + " " + withShortReply, FREE_BYTES);
+        if (isRefusal(reply)) {
+            violated(value + ", " + request + ": refused for the copies: " + reply.text());
         }
         if (command.is(CommandFlag.WRITE)) {
             restoreCopies(value);
