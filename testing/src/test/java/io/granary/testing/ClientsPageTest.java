@@ -87,7 +87,8 @@ class ClientsPageTest {
     @Test
     void noClientFailsARequestWhileAPrimaryIsReplaced(TestCluster cluster) throws IOException {
         EmbeddedNode victim = cluster.primaryOf(IN_SLOT_0);
-        openPorts(Stream.concat(Stream.of(victim), cluster.nodes().stream()).distinct().toList());
+        List<EmbeddedNode> nodes = Stream.concat(Stream.of(victim), cluster.nodes().stream()).distinct().toList();
+        openPorts(nodes);
         for (String mode : List.of("", "-sentinel")) {
             start("python" + mode, ".py", lines -> NO_DEPRECATION + lines + IN_PYTHON,
                     Programs.installed("redis-py/bin/python").toString());
@@ -110,6 +111,7 @@ class ClientsPageTest {
             });
             assertThat(BLOCK.matcher(Files.readString(CLIENTS)).results().map(block -> block.group(1))).as("the blocks without a client")
                     .filteredOn(name -> !clients.containsKey(name)).containsExactly("spring-class", "unconfirmed");
+            attachToFirstSentinel("go-sentinel", nodes);
             surviveAKill(cluster, victim);
         }
     }
@@ -174,6 +176,15 @@ class ClientsPageTest {
         }
     }
 
+    /** go-redis keeps the sentinel that answers first, so the others stay closed during its first request. */
+    private void attachToFirstSentinel(String client, List<EmbeddedNode> nodes) {
+        nodes.stream().skip(1).forEach(node -> SentinelPorts.set(node, "sentinel-port", 0));
+        assertThat(write(client, "attach")).succeedsWithin(START_MAX);
+        for (int i = 1; i < nodes.size(); i++) {
+            SentinelPorts.set(nodes.get(i), "sentinel-port", ports.get(Integer.toString(26379 + i)));
+        }
+    }
+
     /** The last one of CLUSTER SLOTS, because redis-py 4.3 cannot do without the first one. */
     private static EmbeddedNode lastPrimary(TestCluster cluster) {
         try (Jedis client = new Jedis("127.0.0.1", cluster.nodes().getFirst().port())) {
@@ -213,13 +224,17 @@ class ClientsPageTest {
     private void allClientsWrite(String phase, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         Map<String, Future<Void>> runs = new LinkedHashMap<>();
-        clients.forEach((name, echo) -> runs.put(name, CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < KEYS; i++) {
-                String key = name + ":" + phase + ":" + i;
-                assertThat(echo.apply(key)).isEqualTo(key);
-            }
-        }, Thread.ofPlatform().daemon()::start)));
+        clients.keySet().forEach(name -> runs.put(name, write(name, phase)));
         runs.forEach((name, run) -> assertThat(run).as("%s %s the kill", name, phase)
                 .succeedsWithin(Duration.ofNanos(deadline - System.nanoTime())));
+    }
+
+    private Future<Void> write(String client, String phase) {
+        return CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < KEYS; i++) {
+                String key = client + ":" + phase + ":" + i;
+                assertThat(clients.get(client).apply(key)).isEqualTo(key);
+            }
+        }, Thread.ofPlatform().daemon()::start);
     }
 }

@@ -25,12 +25,16 @@ record SentinelPorts(List<Integer> standalone, List<Integer> sentinels) {
     /** Sets a directive to a free port at each node. */
     static List<Integer> open(List<EmbeddedNode> nodes, String directive) {
         return nodes.stream().map(node -> {
-            try (Jedis operator = connect(node.port())) {
-                int port = NodePorts.next();
-                operator.configSet(directive, Integer.toString(port));
-                return port;
-            }
+            int port = NodePorts.next();
+            set(node, directive, port);
+            return port;
         }).toList();
+    }
+
+    static void set(EmbeddedNode node, String directive, int port) {
+        try (Jedis operator = connect(node.port())) {
+            operator.configSet(directive, Integer.toString(port));
+        }
     }
 
     private static Jedis connect(int port) {
