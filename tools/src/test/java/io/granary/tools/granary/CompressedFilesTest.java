@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -62,18 +61,19 @@ class CompressedFilesTest {
     }
 
     /** The trainings of a load take about six seconds of CPU time, at background priority. So the timeout applies to each advance. */
-    private static void awaitLoad(Connection server, Predicate<InfoText> done) {
+    private static void awaitFullSync(Connection replica) {
         for (long bytes = 0; bytes < Long.MAX_VALUE; ) {
             long before = bytes;
             bytes = await().until(() -> {
-                InfoText info = InfoText.of(server);
-                return done.test(info) ? Long.MAX_VALUE : Long.parseLong(info.fields().getOrDefault("loading_loaded_bytes", "0"));
+                InfoText info = InfoText.of(replica);
+                return info.text("master_link_status").equals("up") ? Long.MAX_VALUE
+                        : Long.parseLong(info.fields().getOrDefault("loading_loaded_bytes", "0"));
             }, now -> now > before);
         }
     }
 
     private static String digest(Connection server) {
-        awaitLoad(server, info -> info.number("loading") == 0);
+        await().until(() -> InfoText.of(server, "persistence").number("loading") == 0);
         return server.ask("DEBUG", "DIGEST").text();
     }
 
@@ -133,7 +133,7 @@ class CompressedFilesTest {
             try (TestNode node = small(folder); Connection client = node.connect()) {
                 client.configure("memory-limit", "64mb");
                 client.ask("REPLICAOF", "127.0.0.1", Integer.toString(redis.port()));
-                awaitLoad(client, info -> info.text("master_link_status").equals("up"));
+                awaitFullSync(client);
                 assertThat(digest(client)).isEqualTo(digest);
                 await().until(() -> storedBytes(client) < MAXMEMORY);
                 requireRefusalOfNoise(client);
