@@ -25,7 +25,9 @@ public enum FeatureLevel {
     /** Version 0.5.0. */
     RELEASE_8(20),
     /** Version 0.6.0. */
-    RELEASE_9(21);
+    RELEASE_9(21),
+    /** Version 0.7.0. */
+    V0_7_0(22);
 
     private static final FeatureLevel[] ALL = values();
 

@@ -36,7 +36,7 @@ class UpgradeVerbTest extends ClusterStories {
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
     /** The last release is built from an archive of its sources, which names no commit. */
-    private static final String FORMER_BUILD = "granary 0.5.0 (commit unknown)";
+    private static final String FORMER_BUILD = "granary 0.6.0 (commit unknown)";
     private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
     private static final Duration LONG = Duration.ofMinutes(2);
 
