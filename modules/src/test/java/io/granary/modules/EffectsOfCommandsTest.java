@@ -604,7 +604,7 @@ class EffectsOfCommandsTest {
 
     @TestFactory
     Stream<DynamicTest> ofStreamsForOlderReplicas() {
-        node.replicaLevel(FeatureLevel.BASE);
+        node.replicaLevel(FeatureLevel.REDIS);
         return inTurn(STREAMS_FOR_OLDER_REPLICAS);
     }
 
@@ -640,13 +640,11 @@ class EffectsOfCommandsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> anOlderReplicaGetsTheResultsThatWouldDependOnItsProcessor() {
-        node.replicaLevel(FeatureLevel.RELEASE_7);
+    Stream<DynamicTest> aRedisReplicaGetsTheResultsThatWouldDependOnItsProcessor() {
+        node.replicaLevel(FeatureLevel.REDIS);
         return inTurn("""
             GEOADD g 13 38 a               -> zadd g 3479065152021743 a
             GEORADIUSBYMEMBER g a 1 km STOREDIST z -> MULTI; DEL z; ZADD z 0 a; EXEC
-            JSON.SET j $ [2]               -> JSON.SET j $ [2]
-            JSON.NUMPOWBY j $[0] 0.5       -> JSON.SET j $ [1.4142135623730951]
             """);
     }
 
@@ -752,18 +750,6 @@ class EffectsOfCommandsTest {
             JSON.NUMINCRBY j $[0] 1        -> JSON.SET j $ [9223372036854775809,2]
             JSON.NUMPOWBY j $[1] 3         -> JSON.NUMPOWBY j $[1] 3
             """);
-    }
-
-    /** Release 0.4.0 may damage a document when it cuts the beginning of an inner array. */
-    @Test
-    void aTrimThatAnOlderReplicaMayGetWrongIsSentAsTheDocument() {
-        node.record();
-        effects("JSON.SET j $ [0,[1,2,3,4,5]]");
-        assertThat(effects("JSON.ARRTRIM j $[1] 1 -1")).startsWith("JSON.ARRTRIM");
-        node.replicaLevel(FeatureLevel.RELEASE_7);
-        assertThat(effects("JSON.ARRTRIM j $[1] 0 2")).startsWith("JSON.ARRTRIM");
-        assertThat(effects("JSON.ARRTRIM j $[1] 1 -1")).isEqualTo("JSON.SET j $ [0,[3,4]]");
-        assertThat(effects("JSON.ARRTRIM j $ 1 1")).startsWith("JSON.ARRTRIM");
     }
 
     /** A replica with a smaller heap, or of an older release, would refuse the path. */

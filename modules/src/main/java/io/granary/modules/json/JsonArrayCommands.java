@@ -11,7 +11,6 @@ import static io.granary.slots.command.KeyFlag.RW;
 
 import io.granary.modules.json.document.Comparisons;
 import io.granary.modules.json.document.Document;
-import io.granary.modules.json.document.Form;
 import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.document.TextWriter.Layout;
 import io.granary.modules.json.path.JsonPath;
@@ -36,22 +35,22 @@ public final class JsonArrayCommands {
                 .doc("1.0.0", "O(1) for each value and array, plus the search for the arrays.", "Appends values to arrays.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.ARRINSERT", "key path index value [value ...]", JsonArrayCommands::insert)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Inserts values into arrays before an index.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, INSERT)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.ARRPOP", "key [FORMAT <STRINGS | EXPAND1 | EXPAND>] [path [index]]", JsonArrayCommands::pop)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Removes an element from arrays and returns it.")
                 .flags(WRITE)
                 .keys(RW, ACCESS, DELETE)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.ARRTRIM", "key path start stop", JsonArrayCommands::trim)
                 .doc("1.0.0", "O(N) where N is the size of the array.", "Removes all elements of arrays outside of a range.")
                 .flags(WRITE)
                 .keys(RW, DELETE)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.ARRINDEX", "key path value [start [stop]]", JsonArrayCommands::index)
                 .doc("1.0.0", "O(N) where N is the size of the array.",
                         "Returns the index of the first element that equals a value.")
@@ -114,11 +113,11 @@ public final class JsonArrayCommands {
         JsonPath path = PathParser.parse(call, 2);
         long start = JsonArguments.integer(call, 3);
         long stop = JsonArguments.integer(call, 4);
-        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at, _) -> keepRange(call, edit, at, start, stop))
+        new JsonUpdate(call, path, JsonType.ARRAY, "json.arrtrim", (edit, at, _) -> keepRange(edit, at, start, stop))
                 .reply(call, EXPECTED);
     }
 
-    private static long keepRange(SlotCall call, JsonEdit edit, long at, long start, long stop) {
+    private static long keepRange(JsonEdit edit, long at, long start, long stop) {
         Document document = edit.document();
         long count = document.count(at);
         long first = start < 0 ? Math.max(0, start + count) : start;
@@ -127,11 +126,6 @@ public final class JsonArrayCommands {
         long kept = empty ? 0 : last - first + 1;
         if (kept == count) {
             return count;
-        }
-        // Releases up to 0.4.0 may damage the document when they cut the beginning of an array within a container with a short header.
-        if (!empty && first > 0 && edit.depth() > 0 && count <= Form.SHORT_MAX
-                && call.recording() && !call.allows(FeatureLevel.RELEASE_8)) {
-            edit.repeatDocument();
         }
         edit.enter(at);
         long tail = empty ? document.first(at) : document.element(at, last + 1);

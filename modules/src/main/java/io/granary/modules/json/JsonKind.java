@@ -34,7 +34,7 @@ public final class JsonKind extends ByteKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.RELEASE_3;
+        return FeatureLevel.V0_6_0;
     }
 
     @Override

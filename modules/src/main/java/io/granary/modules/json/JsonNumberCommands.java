@@ -32,21 +32,21 @@ public final class JsonNumberCommands {
                         "Adds a number to numbers.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.NUMMULTBY", "key path value",
                         (SlotCall call) -> calculate(call, "json.nummultby", NumberOperation.MULTIPLY))
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Multiplies numbers by a number.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.RELEASE_3),
+                .since(FeatureLevel.V0_6_0),
         Command.of("JSON.NUMPOWBY", "key path value",
                         (SlotCall call) -> calculate(call, "json.numpowby", NumberOperation.POWER))
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Raises numbers to a power.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, ACCESS, UPDATE)
-                .since(FeatureLevel.RELEASE_4));
+                .since(FeatureLevel.V0_6_0));
 
     private JsonNumberCommands() {}
 
@@ -85,9 +85,7 @@ public final class JsonNumberCommands {
                 }
             }
             Document numbers = new Document().at(results);
-            // The powers of older releases depend on their processors.
-            boolean differs = large || (operation == NumberOperation.POWER && call.recording() && !call.allows(FeatureLevel.RELEASE_8));
-            replace(call, record, matches, numbers, places, results, differs, event);
+            replace(call, record, matches, numbers, places, results, large, event);
             reply(call, path.legacy(), numbers, places, last);
         }
     }

@@ -36,7 +36,7 @@ public final class VectorSetKind implements ValueKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.RELEASE_3;
+        return FeatureLevel.V0_6_0;
     }
 
     /** As in Redis, the links between the elements do not matter. */

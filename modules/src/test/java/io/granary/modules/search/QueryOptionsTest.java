@@ -203,7 +203,7 @@ class QueryOptionsTest {
         finds("'*=>[KNN 1 @v $v SEARCH_WINDOW_SIZE 30]' PARAMS 2 v baa?", "b");
         finds("'*=>[KNN 1 @other $v AS d]' SORTBY d PARAMS 2 v baa?", "");
         assertThat(ask("FT.INFO i")).contains("algorithm SVS-VAMANA", "graph_max_degree 40");
-        server.replicaLevel(FeatureLevel.RELEASE_6);
+        server.replicaLevel(FeatureLevel.REDIS);
         assertThat(send("FT.CREATE j" + schema).isError()).isTrue();
     }
 
@@ -324,7 +324,7 @@ class QueryOptionsTest {
     void anIndexWithAsyncIsMadeAsAnyOtherIfTheReplicasKnowTheOption() {
         given("HSET a t pan", "FT.CREATE i ASYNC SCHEMA t TEXT");
         finds("pan", "a");
-        server.replicaLevel(FeatureLevel.RELEASE_6);
+        server.replicaLevel(FeatureLevel.REDIS);
         assertThat(ask("FT.CREATE j ASYNC SCHEMA t TEXT")).contains("lacks the feature level");
         given("FT.CREATE k PREFIX 1 async SCHEMA async TEXT");
     }

@@ -248,7 +248,7 @@ final class LockedExecution {
             return;
         }
         if (services.keyspace().numbers().standaloneServer(call.database()) >= 0) {
-            call.require(FeatureLevel.RELEASE_3);
+            call.require(FeatureLevel.V0_6_0);
         } else {
             call.requireDatabase(call.database());
         }

@@ -213,7 +213,7 @@ public final class FunctionCommands {
 
     /** Refuses a library that another node would get and could not load. */
     private void requireLoadable(NodeCall call, FunctionLibrary library) {
-        if (library.level() != FeatureLevel.BASE) {
+        if (library.level() != FeatureLevel.REDIS) {
             changes.require(call, library.level());
             call.require(library.level());
         }

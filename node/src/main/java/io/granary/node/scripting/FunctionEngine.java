@@ -87,7 +87,7 @@ final class FunctionEngine {
     private @Nullable Object readOfValkey(LuaTable names, Object name) {
         Object value = names.get(name);
         if (value != null && registration != null) {
-            registration.needs(FeatureLevel.RELEASE_7);
+            registration.needs(FeatureLevel.V0_6_0);
         }
         return value;
     }

@@ -24,7 +24,7 @@ final class FunctionRegistration {
     private final Map<String, Function> functions = new LinkedHashMap<>();
     private final Map<String, LuaFunction> callbacks = new LinkedHashMap<>();
     private final ScriptReach reach = new ScriptReach();
-    private FeatureLevel level = FeatureLevel.BASE;
+    private FeatureLevel level = FeatureLevel.REDIS;
 
     /** The level that a node needs to load the library. */
     FeatureLevel level() {

@@ -134,7 +134,7 @@ public final class LibraryUpdate {
         for (FunctionLibrary library : loaded.all()) {
             FunctionLibrary present = functions.current().find(library.name());
             if (present == null || !present.code().equals(library.code())) {
-                if (library.level() != FeatureLevel.BASE) {
+                if (library.level() != FeatureLevel.REDIS) {
                     // the cluster already has the library, so a replica that cannot load it is disconnected
                     log.require(library.level(), true);
                 }

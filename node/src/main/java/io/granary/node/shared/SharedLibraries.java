@@ -42,7 +42,7 @@ final class SharedLibraries implements LibraryChanges {
 
     @Override
     public void require(NodeCall call, FeatureLevel level) {
-        if (level.includes(FeatureLevel.RELEASE_7) && sharing.records(call, SharedKind.LIBRARY) && older.isAnyOlder()) {
+        if (level.includes(FeatureLevel.V0_6_0) && sharing.records(call, SharedKind.LIBRARY) && older.isAnyOlder()) {
             throw Errors.err("this library needs version 0.4.0 on all nodes of the cluster");
         }
     }

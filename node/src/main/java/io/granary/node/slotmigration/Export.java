@@ -319,7 +319,7 @@ final class Export implements Runnable {
         List<String> words = new ArrayList<>(List.of(
                 "CLUSTER", "SYNCSLOTS", "BEGIN", "SOURCE", job.plan().source().hex(), "NAME", job.name()));
         if (IntStream.range(0, StandaloneDatabases.SERVERS).anyMatch(this::movesKeysOf)) {
-            words.addAll(List.of("LEVEL", Integer.toString(FeatureLevel.RELEASE_3.number())));
+            words.addAll(List.of("LEVEL", Integer.toString(FeatureLevel.V0_6_0.number())));
         }
         words.add("SLOTSRANGE");
         words.addAll(SlotRanges.words(job.slots()));
@@ -328,7 +328,7 @@ final class Export implements Runnable {
 
     /** What the target and all its replicas understand, according to its answer to BEGIN. */
     private static FeatureLevel level(String answer) throws IOException {
-        return answer.startsWith(SyncSlots.BEGUN) ? FeatureLevel.of((int) number(answer, SyncSlots.BEGUN)) : FeatureLevel.BASE;
+        return answer.startsWith(SyncSlots.BEGUN) ? FeatureLevel.of((int) number(answer, SyncSlots.BEGUN)) : FeatureLevel.REDIS;
     }
 
     private boolean movesKeysOf(int standaloneServer) {
@@ -439,7 +439,7 @@ final class Export implements Runnable {
         sentDictionary = compression.dictionary(job.slots().next(0));
         for (Compression.State state : compression.states()) {
             SlotSet slots = state.slots().and(job.slots());
-            if (!slots.isEmpty() && outflow.level().includes(FeatureLevel.RELEASE_9)) {
+            if (!slots.isEmpty() && outflow.level().includes(FeatureLevel.V0_6_0)) {
                 outflow.append(RequestEncoder.encode(new CompressionEntry(slots, state.dictionary()).words()));
             }
         }

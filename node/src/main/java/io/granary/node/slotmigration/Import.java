@@ -204,7 +204,7 @@ final class Import implements StreamSource {
     public boolean admits(Command<?> command, int slot) {
         changed |= slot >= 0;
         // The replica would be disconnected, just before the source deletes its copy. The next move knows the level of the replica.
-        if (command.level() != FeatureLevel.BASE && !services.replicas().level().includes(command.level())) {
+        if (command.level() != FeatureLevel.REDIS && !services.replicas().level().includes(command.level())) {
             fail("A replica of the target does not know the command '" + command.fullName().toLowerCase(Locale.ROOT)
                     + "'. Repeat the move, or upgrade the replica");
             return false;

@@ -218,7 +218,7 @@ public final class RdbStream {
             cutTaken.countDown();
             try {
                 pops.await();
-                if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.RELEASE_9)) {
+                if (!origin[0].compression().isEmpty() && !form.level().includes(FeatureLevel.V0_6_0)) {
                     throw new IOException("a replica does not know compression");
                 }
                 if (fieldsExpire) {
@@ -263,9 +263,6 @@ public final class RdbStream {
         }
         RdbWriter rdb = new RdbWriter(channel, form.version(), services.packs(), services.sums());
         rdb.dialect(form.dialect());
-        if (form.level() != FeatureLevel.RELEASE_3) {
-            rdb.countProducers();
-        }
         return rdb;
     }
 
@@ -473,7 +470,7 @@ public final class RdbStream {
         if (ofKey.countsUses()) {
             writer.frequency(HitsClock.frequency(accessClock, nowMs));
         }
-        if (blessed && !ofServer() && form.level().includes(FeatureLevel.RELEASE_3)) {
+        if (blessed && !ofServer() && form.level().includes(FeatureLevel.V0_6_0)) {
             writer.blessed();
         }
     }

@@ -55,6 +55,6 @@ class ReleasedWritesTest {
         present.keySet().removeAll(released.keySet());
         assertThat(present).as("declare .since(FeatureLevel.LATEST), or replicate older commands and say so in this test")
                 .allSatisfy((name, level) -> assertThat(level).as(name)
-                        .isEqualTo(REPLICATED_AS_OLDER.contains(name) ? FeatureLevel.BASE : FeatureLevel.LATEST));
+                        .isEqualTo(REPLICATED_AS_OLDER.contains(name) ? FeatureLevel.REDIS : FeatureLevel.LATEST));
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class LogFeaturesTest {
 
-    private static final Reader OLD = new Reader(FeatureLevel.BASE, "10.0.0.1:7004");
+    private static final Reader OLD = new Reader(FeatureLevel.REDIS, "10.0.0.1:7004");
 
     private final LogFeatures features = new LogFeatures();
 
@@ -21,15 +21,15 @@ class LogFeaturesTest {
         ofStream.appended(100, 500);
         ofStream.appended(500, 900);
 
-        assertThat(ofStream.readable(FeatureLevel.BASE, 301)).isFalse();
-        assertThat(ofStream.readable(FeatureLevel.BASE, 501)).isTrue();
+        assertThat(ofStream.readable(FeatureLevel.REDIS, 301)).isFalse();
+        assertThat(ofStream.readable(FeatureLevel.REDIS, 501)).isTrue();
     }
 
     @Test
     void aCommandThatAReplicaDoesNotKnowIsRefused() {
         features.use(FeatureLevel.LATEST, false, 10);
         features.lowest(OLD);
-        features.use(FeatureLevel.BASE, false, 20);
+        features.use(FeatureLevel.REDIS, false, 20);
         assertThatThrownBy(() -> features.use(FeatureLevel.LATEST, false, 20))
                 .hasMessage("ERR This command needs feature level " + FeatureLevel.LATEST.number()
                         + ", but replica 10.0.0.1:7004 has level 0. Upgrade all replicas of this master first");
@@ -39,10 +39,10 @@ class LogFeaturesTest {
 
     @Test
     void anOldReplicaContinuesOnlyAfterTheLastCommandThatItDoesNotKnow() {
-        assertThat(features.readable(FeatureLevel.BASE, 1)).isTrue();
+        assertThat(features.readable(FeatureLevel.REDIS, 1)).isTrue();
         features.use(FeatureLevel.LATEST, false, 10);
-        assertThat(features.readable(FeatureLevel.BASE, 11)).isFalse();
-        assertThat(features.readable(FeatureLevel.BASE, 12)).isTrue();
+        assertThat(features.readable(FeatureLevel.REDIS, 11)).isFalse();
+        assertThat(features.readable(FeatureLevel.REDIS, 12)).isTrue();
         assertThat(features.readable(FeatureLevel.LATEST, 1)).isTrue();
     }
 

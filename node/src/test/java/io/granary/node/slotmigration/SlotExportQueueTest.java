@@ -63,7 +63,7 @@ class SlotExportQueueTest {
     private final Keyspace target = keyspace();
     private long changeBytesMax;
     private final SlotExportQueue outflow = new SlotExportQueue(
-            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, TestSpools.withoutDisk(), use, false, FeatureLevel.BASE,
+            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, TestSpools.withoutDisk(), use, false, FeatureLevel.REDIS,
             source.newTrees());
 
     private static Keyspace keyspace() {
@@ -150,9 +150,9 @@ class SlotExportQueueTest {
         Propagation propagation = new Propagation(new UnreadLog());
         propagation.follow(outflow);
         outflow.reached(0, 0);
-        assertThat(propagation.followersHave(FeatureLevel.RELEASE_9, 0)).isFalse();
-        assertThat(propagation.followersHave(FeatureLevel.BASE, 0)).isTrue();
-        assertThat(propagation.followersHave(FeatureLevel.RELEASE_9, 1)).isTrue();
+        assertThat(propagation.followersHave(FeatureLevel.V0_6_0, 0)).isFalse();
+        assertThat(propagation.followersHave(FeatureLevel.REDIS, 0)).isTrue();
+        assertThat(propagation.followersHave(FeatureLevel.V0_6_0, 1)).isTrue();
     }
 
     @Test

@@ -59,9 +59,6 @@ public final class RdbWriter implements SnapshotWriter {
 
     private int rdbType;
 
-    /** Whether the reader knows the counts behind the producers of streams. */
-    private boolean countsProducers;
-
     /** The number of the selected database in the RDB. */
     private int selected;
 
@@ -94,11 +91,6 @@ public final class RdbWriter implements SnapshotWriter {
     /** Sets the dialect of the reader. With null, a value may cause an {@link UnknownDialectException}. */
     public void dialect(@Nullable ListpackDialect ofReader) {
         out.dialect(ofReader);
-    }
-
-    /** Writes streams with producers as Redis does. The third release of Granary cannot read them. */
-    public void countProducers() {
-        countsProducers = true;
     }
 
     /** Writes the header and the facts about the RDB. */
@@ -255,7 +247,7 @@ public final class RdbWriter implements SnapshotWriter {
     }
 
     private void key(MemorySegment key, long offset, long length, long expiryMs) throws IOException {
-        if (rdbType == RdbFormat.TYPE_STREAM_4 && countsProducers && !out.writesProducerCounts()) {
+        if (rdbType == RdbFormat.TYPE_STREAM_4 && !out.writesProducerCounts()) {
             auxiliary(RdbFormat.PRODUCER_COUNTS, 1);
             out.writeProducerCounts();
         }

@@ -47,7 +47,7 @@ public final class Command<C> {
     private @Nullable KeyFinder keyFinder;
     private KeySpecs keySpecs = KeySpecs.NONE;
     private ChannelUse channelUse = ChannelUse.NONE;
-    private FeatureLevel level = FeatureLevel.BASE;
+    private FeatureLevel level = FeatureLevel.REDIS;
 
     private int firstKey;
     private int lastKey;

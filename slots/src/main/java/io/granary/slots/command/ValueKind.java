@@ -20,7 +20,7 @@ public interface ValueKind {
 
     /** The lowest feature level of a replica that can receive a value with this encoding. */
     default FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.BASE;
+        return FeatureLevel.REDIS;
     }
 
     /**

@@ -63,7 +63,7 @@ public final class MemberExpiryCommands {
                     .doc(family.since(), COMPLEXITY, "Removes the expiry of members.")
                     .flags(WRITE, FAST)
                     .keys(RW, UPDATE)
-                    .since(FeatureLevel.RELEASE_3));
+                    .since(FeatureLevel.V0_6_0));
     }
 
     private Command<SlotCall> setting(String name, String time, String summary, Body<SlotCall> body) {
@@ -72,7 +72,7 @@ public final class MemberExpiryCommands {
                 .doc(family.since(), COMPLEXITY, summary)
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(FeatureLevel.RELEASE_3);
+                .since(FeatureLevel.V0_6_0);
     }
 
     private Command<SlotCall> reading(String name, String summary, Body<SlotCall> body) {

@@ -35,7 +35,7 @@ public final class PathHashKind implements ValueKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return FeatureLevel.RELEASE_3;
+        return FeatureLevel.V0_6_0;
     }
 
     @Override

@@ -26,7 +26,7 @@ final class IdempotentAdd {
     private boolean kept;
 
     IdempotentAdd(SlotCall call, TrimOptions options) {
-        call.require(FeatureLevel.RELEASE_3);
+        call.require(FeatureLevel.V0_6_0);
         this.call = call;
         producerArg = options.producerArg();
         Request request = call.request();

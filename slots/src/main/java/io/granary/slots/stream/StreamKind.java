@@ -32,7 +32,7 @@ public final class StreamKind implements ValueKind {
 
     @Override
     public FeatureLevel since(Encoding encoding) {
-        return encoding == Encoding.STREAM_IDEMPOTENT ? FeatureLevel.RELEASE_3 : FeatureLevel.BASE;
+        return encoding == Encoding.STREAM_IDEMPOTENT ? FeatureLevel.V0_6_0 : FeatureLevel.REDIS;
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.granary.tools.cluster;
 
-import io.granary.slots.command.FeatureLevel;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,19 +44,8 @@ public record InfoText(Map<String, String> fields) {
         return "";
     }
 
-    /** The version with what tells its builds apart: {@code granary 0.2.0 (commit 1a2b3c4d)}. It needs the default sections of INFO. */
+    /** The version with what tells its builds apart: {@code granary 0.7.0 (commit 1a2b3c4d)}. It needs the default sections of INFO. */
     public String build() {
-        if (!text("granary_commit").isEmpty()) {
-            return version() + " (commit " + text("granary_commit") + ")";
-        }
-        return text("granary_version").isEmpty() ? version() : version() + " (feature level " + formerLevel().number() + ")";
-    }
-
-    /** Four releases call themselves 0.1.0, and name no commit. Those with a new feature level also have new fields. */
-    private FeatureLevel formerLevel() {
-        if (fields.containsKey("availability_zone")) {
-            return FeatureLevel.RELEASE_4;
-        }
-        return fields.containsKey("blessed_keys") ? FeatureLevel.RELEASE_3 : FeatureLevel.BASE;
+        return text("granary_commit").isEmpty() ? version() : version() + " (commit " + text("granary_commit") + ")";
     }
 }

@@ -150,7 +150,7 @@ public record Definition(
     public FeatureLevel level() {
         boolean isNew = options.contains(Option.ASYNC) || arguments.stream().anyMatch(OBSOLETE::equalsIgnoreCase)
             || fields.stream().anyMatch(field -> field.vector() != null && field.vector().algorithm() == Algorithm.SVS_VAMANA);
-        return isNew ? FeatureLevel.RELEASE_7 : FeatureLevel.BASE;
+        return isNew ? FeatureLevel.V0_6_0 : FeatureLevel.REDIS;
     }
 
     /** The definition with the fields that FT.ALTER adds. */

@@ -120,7 +120,7 @@ final class Definitions {
 
     /** Checks a definition in full: an index of it can be made. */
     private void requireUsable(Definition definition) {
-        if (definition.level().includes(FeatureLevel.RELEASE_7) && !upgraded.getAsBoolean()) {
+        if (definition.level().includes(FeatureLevel.V0_6_0) && !upgraded.getAsBoolean()) {
             throw new CommandException("ERR this index needs version 0.4.0 on all nodes of the cluster");
         }
         StripeLock lock = keyspace.lock(0);

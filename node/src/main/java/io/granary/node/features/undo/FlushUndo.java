@@ -159,9 +159,9 @@ public final class FlushUndo implements NodeFeature {
             undo.run(commands, moved);
             if (undo.hasBroughtAllBack()) {
                 // The replicas have the same deleted keys, and could bring back what clients delete from now on. If rename-command has
-                // removed the command, only replicas from RELEASE_4 on obey. Earlier ones keep no deleted keys.
+                // removed the command, only Granary replicas obey. Other servers keep no deleted keys.
                 boolean present = commands.missing(List.of("MEMORY")) == null;
-                commands.tellReplicas(present ? FeatureLevel.BASE : FeatureLevel.RELEASE_4, "MEMORY", "PURGE");
+                commands.tellReplicas(present ? FeatureLevel.REDIS : FeatureLevel.V0_6_0, "MEMORY", "PURGE");
             }
             services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer()
                     + " others were written since the flush" + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  */
 public final class OlderReplicas implements ProblemSource {
 
-    private static final FeatureLevel PROMISING = FeatureLevel.RELEASE_6;
+    private static final FeatureLevel PROMISING = FeatureLevel.V0_6_0;
 
     private final Replicas replicas;
     private final Supplier<ClusterView> view;

@@ -36,7 +36,7 @@ final class ReplicaCapabilities {
     private volatile boolean hidesImports;
     private volatile boolean ofValkey9;
     private volatile @Nullable ListpackDialect dialect = ListpackDialect.PADDED;
-    private volatile FeatureLevel level = FeatureLevel.BASE;
+    private volatile FeatureLevel level = FeatureLevel.REDIS;
     private volatile int databases = 1;
     private volatile long maxMemory;
     private volatile long expansionLimit;

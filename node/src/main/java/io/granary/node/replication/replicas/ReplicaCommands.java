@@ -122,9 +122,9 @@ public final class ReplicaCommands {
             librariesCheck.accept(level);
         }
         replicas.databases().requireEnough(backup ? Integer.MAX_VALUE : terms.databases());
-        if (!level.includes(FeatureLevel.RELEASE_3) && usesStandaloneServers(call)) {
+        if (!level.includes(FeatureLevel.V0_6_0) && usesStandaloneServers(call)) {
             throw new CommandException("NOMASTERLINK This master has keys or clients of the standalone server, which need feature"
-                    + " level " + FeatureLevel.RELEASE_3.number() + ". Upgrade the replica");
+                    + " level " + FeatureLevel.V0_6_0.number() + ". Upgrade the replica");
         }
         if (!backup) {
             older.requireNoNewMember(session, terms, historyId);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A replica of an older version, which announces no feature level, gets nothing that it does not know. */
+/** A replica such as Redis or Valkey, which announces no feature level, gets nothing that it does not know. */
 @ExtendWith(GenerousWaits.class)
 class OlderReplicasTest {
 
@@ -41,7 +41,7 @@ class OlderReplicasTest {
                 assertThat(client.ask(NEW_COMMAND).text()).matches(
                         "ERR This command needs feature level \\d+, but replica 127.0.0.1:4711 has level 0. "
                                 + "Upgrade all replicas of this master first");
-                assertThat(client.ask("CF.ADD", "filter", "item").text()).startsWith("ERR This command needs feature level 17");
+                assertThat(client.ask("CF.ADD", "filter", "item").text()).startsWith("ERR This command needs feature level 21");
                 assertThat(client.ask("XADD", "stream", "1-0", "field", "value").text()).isEqualTo("1-0");
             }
         }
@@ -86,11 +86,8 @@ class OlderReplicasTest {
         }
     }
 
-    private static TestReplica ofRelease6(LiveServer server) {
-        TestReplica replica = TestReplica.to(server.port()).introduced();
-        replica.ask("REPLCONF", "version", "9.1.0");
-        replica.ask("REPLCONF", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_6.number());
-        return replica;
+    private static TestReplica ofRedis(LiveServer server) {
+        return TestReplica.to(server.port()).introduced();
     }
 
     @Test
@@ -99,12 +96,12 @@ class OlderReplicasTest {
             client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY);
             String payload = client.ask("FUNCTION", "DUMP").text();
             client.ask("FUNCTION", "FLUSH");
-            try (TestReplica replica = ofRelease6(server)) {
+            try (TestReplica replica = ofRedis(server)) {
                 replica.ask("PSYNC", "?", "-1");
                 replica.snapshot();
                 String withVersion =
                         "#!lua name=mill\nlocal v = redis.VALKEY_VERSION redis.register_function('v', function() return v end)";
-                String refusal = "ERR This command needs feature level 19";
+                String refusal = "ERR This command needs feature level 21";
                 assertThat(client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY).text()).startsWith(refusal);
                 assertThat(client.ask("FUNCTION", "LOAD", withVersion).text()).startsWith(refusal);
                 assertThat(client.ask("FUNCTION", "RESTORE", payload).text()).startsWith(refusal);
@@ -122,8 +119,8 @@ class OlderReplicasTest {
     void itIsRefusedAsLongAsThereIsALibraryThatItCannotLoad() {
         try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect()) {
             client.ask("FUNCTION", "LOAD", LIBRARY_FOR_VALKEY);
-            try (TestReplica older = ofRelease6(server); TestReplica valkey = TestReplica.to(server.port()).introduced()) {
-                assertThat(older.ask("PSYNC", "?", "-1")).isEqualTo("-NOMASTERLINK This master has functions that need feature level 19, "
+            try (TestReplica older = ofRedis(server); TestReplica valkey = TestReplica.to(server.port()).introduced()) {
+                assertThat(older.ask("PSYNC", "?", "-1")).isEqualTo("-NOMASTERLINK This master has functions that need feature level 21, "
                         + "such as the library 'mill'. Upgrade the replica");
                 valkey.ask("REPLCONF", "version", "8.1.0");
                 assertThat(valkey.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
@@ -208,15 +205,17 @@ class OlderReplicasTest {
     /** It would deliver them to the subscribers of the cluster. */
     @Test
     void itGetsNoMessagesOfTheStandaloneServer() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); TestReplica replica = TestReplica.to(cluster.node(0).port()).introduced();
-                Connection client = Connection.raw(StandalonePorts.open(cluster.node(0)))) {
-            StandalonePorts.open(cluster.node(0), "standalone-replica-port");
-            replica.ask("REPLCONF", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_8.number());
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1);
+                TestReplica replica = TestReplica.to(cluster.node(0).port()).introduced()) {
             assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
             replica.snapshot();
             replica.say("REPLCONF", "ACK", "0");
-            assertThat(client.cli("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
-            client.cli("SET", "k", "the end");
+            StandalonePorts.open(cluster.node(0), "standalone-replica-port");
+            try (Connection client = Connection.raw(StandalonePorts.open(cluster.node(0)));
+                    Connection clusterClient = Connection.raw(cluster.node(0).port())) {
+                assertThat(client.cli("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
+                clusterClient.cli("SET", "k", "the end");
+            }
             assertThat(replica.until("the end")).contains("SET").doesNotContain("PUBLISH");
         }
     }
@@ -253,9 +252,9 @@ class OlderReplicasTest {
             client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             await().until(() -> client.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
             String identity = "node:" + "a".repeat(40) + ":session";
-            older.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.RELEASE_5.number(), "capa", identity);
+            older.ask("REPLCONF", "capa", "eof", "capa", identity);
             assertThat(older.ask("PSYNC", "?", "-1")).contains("that the replica cannot keep");
-            newer.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.RELEASE_6.number(), "capa", identity);
+            newer.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.V0_6_0.number(), "capa", identity);
             String[] history = newer.ask("PSYNC", "?", "-1").split(" ");
             assertThat(history[0]).isEqualTo("+FULLRESYNC");
             newer.snapshot();
@@ -269,7 +268,7 @@ class OlderReplicasTest {
 
     /**
      * The source has begun to send a document as a list, because the target had no older replica. The replica could not turn the list into
-     * the document. The move fails, so that the target keeps its replica, and the next move sends a form that the replica knows.
+     * the document. The move fails and says so, and the next move knows the level of the replica.
      */
     @Simulated
     @Tag("system")
@@ -287,7 +286,7 @@ class OlderReplicasTest {
             await().pollInterval(Duration.ofMillis(5)).until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", slot).text().equals("1"));
             target.ask("CLIENT", "PAUSE", "60000", "WRITE");
             source.ask("CONFIG", "SET", "rdb-key-save-delay", "0");
-            replica.ask("REPLCONF", "capa", "eof", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_5.number());
+            replica.ask("REPLCONF", "capa", "eof", "capa", "setslot");
             replica.ask("PSYNC", "?", "-1");
             replica.snapshot();
             replica.say("REPLCONF", "ACK", "0");
@@ -298,7 +297,6 @@ class OlderReplicasTest {
             await().until(() -> target.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
             assertThat(source.ask(move).text()).isEqualTo("OK");
             await().untilAsserted(() -> assertThat(source.cli("CLUSTER", "GETSLOTMIGRATIONS")).contains("success"));
-            assertThat(info(target, "connected_slaves")).isEqualTo("1");
         }
     }
 
