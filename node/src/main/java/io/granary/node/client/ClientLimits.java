@@ -1,6 +1,7 @@
 package io.granary.node.client;
 
 import io.granary.node.config.BadValueException;
+import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OpenFiles;
@@ -31,6 +32,7 @@ public final class ClientLimits {
     private final LongSetting inputBytesMax;
     private final LongSetting bulkBytesMax;
     private final TextSetting outputLimits;
+    private final BooleanSetting forwarding;
     private final UserShares users;
     private final ClientEviction eviction;
     private volatile List<OutputBufferLimits.Limit> output;
@@ -44,12 +46,18 @@ public final class ClientLimits {
         inputBytesMax = configuration.number("client-query-buffer-limit");
         bulkBytesMax = configuration.number("proto-max-bulk-len");
         outputLimits = configuration.text("client-output-buffer-limit");
+        forwarding = configuration.flag("standalone-forwarding");
         clientsMax.onChange(this::checkClients);
         outputLimits.onChange(this::refreshOutput);
         refreshOutput();
         inputBytesMax.onChange(this::refreshRequests);
         bulkBytesMax.onChange(this::refreshRequests);
         refreshRequests();
+    }
+
+    /** Whether a client of a standalone server needs a second socket when another node becomes its primary. */
+    boolean forwardsClients() {
+        return forwarding.value();
     }
 
     private void checkClients() throws BadValueException {

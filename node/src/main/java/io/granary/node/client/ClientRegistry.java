@@ -69,6 +69,11 @@ public final class ClientRegistry {
         return false;
     }
 
+    /** See {@link ClientLimits#forwardsClients}. */
+    boolean forwardsClients() {
+        return limits.forwardsClients();
+    }
+
     private void reject() {
         rejected.increment();
         rejectedMs = nowMs();

@@ -243,13 +243,13 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
         guarded |= CommandFlag.WRITE.bit();
     }
 
-    /** Whether the client has come to {@code standalone-replica-port}. It never continues at another node. */
+    /** Whether the client reads a replica of a standalone server. It never continues at another node. */
     public final boolean atStandaloneReplica() {
         return standalone() && readOnly;
     }
 
     /**
-     * Why a client of {@code standalone-replica-port} or its script may not run a command; else null. It must not write even with
+     * Why a client of such a replica or its script may not run a command; else null. It must not write even with
      * {@code replica-read-only no}, because this node may become the owner.
      */
     public final @Nullable CommandException refusalAtReplica(Command<?> command) {

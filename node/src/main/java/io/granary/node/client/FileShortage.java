@@ -17,7 +17,7 @@ public record FileShortage(long clients, long missingFiles) {
     public static @Nullable FileShortage of(ClientRegistry registry, SlotSet slots) {
         Predicate<ClientSession> staying = session -> session.standalone() && !session.profile().passedOn()
                 && slots.contains(StandaloneDatabases.slotOfServer(session.standaloneServer()));
-        if (!registry.any(staying)) {
+        if (!registry.forwardsClients() || !registry.any(staying)) {
             return null;
         }
         long clients = registry.all().stream().filter(staying).count();

@@ -92,10 +92,15 @@ public final class ConfigCommands {
 
     private void get(SlotCall call) {
         Map<String, String> found = configuration.matching(Arguments.texts(call.request(), 2));
-        if (call.keyspace().numbers().isStandalone(call.database())) {
+        int server = call.keyspace().numbers().standaloneServer(call.database());
+        if (server >= 0) {
             // the standalone server inside the cluster has other values than its node
             found.computeIfPresent("databases", (_, _) -> Integer.toString(StandaloneDatabases.COUNT));
             found.computeIfPresent("cluster-enabled", (_, _) -> "no");
+            for (String port : List.of("port", "tls-port")) {
+                found.computeIfPresent(port,
+                        (_, _) -> Integer.toString(StandalonePorts.of(configuration.text("standalone-" + port), server)));
+            }
         }
         call.reply().map(found.size());
         for (Map.Entry<String, String> setting : found.entrySet()) {

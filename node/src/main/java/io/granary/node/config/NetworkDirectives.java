@@ -22,6 +22,9 @@ final class NetworkDirectives {
                     "The port on which a cluster acts as one standalone server, for clients without cluster support. Each additional port "
                             + "adds a server. Use the same value on all nodes; 0 disables it.").effective().ofNode(),
             of("standalone-tls-port", new StandalonePorts(), "0", "The TLS equivalent of `standalone-port`.").effective().ofNode(),
+            flag("standalone-forwarding", true,
+                    "Whether `standalone-port` forwards clients to the primary. With `no`, a replica answers there as a replica, and a "
+                            + "failover disconnects the clients. Use the same value on all nodes.").fixed().effective(),
             of("standalone-replica-port", new StandalonePorts(), "0",
                     "The port on which replicas serve reads, one per standalone server. `SENTINEL REPLICAS` advertises it; 0 disables "
                             + "it.").effective().ofNode(),

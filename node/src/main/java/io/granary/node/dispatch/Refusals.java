@@ -53,8 +53,10 @@ final class Refusals {
             return true;
         }
         unit.skip();
+        // A promotion disconnects the readers, but it misses one that is still connecting.
+        boolean staysHere = wantsReplica && services.condition().replica();
         if (caller.standalone() && caller instanceof ClientSession session
-                && (redirected || !wantsReplica && (reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN))) {
+                && (redirected || !staysHere && (reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN))) {
             session.leave();
             return false;
         }

@@ -128,9 +128,12 @@ public final class ReplicationSection implements InfoSection {
     private void replicas(InfoWriter out, String name, ToIntFunction<ReplicaLink> port) {
         int index = 0;
         for (ReplicaLink link : replicas.links()) {
-            out.parts(name + index++, Part.of("ip", link.address()), Part.of("port", port.applyAsInt(link)),
-                    Part.of("state", link.phase().text()), Part.of("offset", link.ackedOffset()),
-                    Part.of("lag", link.lagSeconds()));
+            int number = port.applyAsInt(link);
+            // Lettuce connects to each replica that a standalone server lists
+            if (number != 0 || server < 0) {
+                out.parts(name + index++, Part.of("ip", link.address()), Part.of("port", number), Part.of("state", link.phase().text()),
+                        Part.of("offset", link.ackedOffset()), Part.of("lag", link.lagSeconds()));
+            }
         }
     }
 

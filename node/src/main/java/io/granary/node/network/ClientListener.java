@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Accepts clients on the addresses of {@code bind}, at {@code port} and encrypted at {@code tls-port}, and on {@code unixsocket}, and
  * turns them into sessions. It hands the clients at {@code standalone-port} and {@code standalone-tls-port} to
- * {@link StandaloneClients}, because other nodes may serve them. It serves those at {@code standalone-replica-port} itself.
+ * {@link StandaloneClients}, because other nodes may serve them. It serves the clients of a replica itself: those at
+ * {@code standalone-replica-port}, and with {@code standalone-forwarding no} also those at {@code standalone-port}.
  */
 public final class ClientListener implements AutoCloseable {
 
@@ -62,6 +63,7 @@ public final class ClientListener implements AutoCloseable {
     private final List<StandaloneClients> standalone;
     private final TextSetting bind;
     private final BooleanSetting shared;
+    private final BooleanSetting forwarding;
     private final BooleanSetting clustered;
     private final LongSetting clientsMax;
     private final long filesForClients = OpenFiles.clientsMax();
@@ -95,6 +97,7 @@ public final class ClientListener implements AutoCloseable {
         young = new YoungConnections(meter == null ? () -> { } : meter::collectYoung);
         bind = configuration.text("bind");
         shared = configuration.flag("standalone-port-shared");
+        forwarding = configuration.flag("standalone-forwarding");
         clustered = configuration.flag("cluster-enabled");
         clientsMax = configuration.number("maxclients");
         acceptors = new Acceptors(loops, configuration.number("tcp-backlog").intValue());
@@ -167,6 +170,9 @@ public final class ClientListener implements AutoCloseable {
 
     /** Begins to accept clients. */
     public void start() throws StartFailure {
+        if (shared.value() && !forwarding.value()) {
+            throw new StartFailure("standalone-port-shared needs standalone-forwarding yes, because a client cannot choose its node.");
+        }
         synchronized (this) {
             for (TcpPort port : ports) {
                 listen(port);
@@ -303,8 +309,9 @@ public final class ClientListener implements AutoCloseable {
                 });
     }
 
-    private void accept(Channel client, boolean secured, int server, boolean replica) {
-        if (replica && !standalone.get(server).isReplicatedHere()) {
+    private void accept(Channel client, boolean secured, int server, boolean replicaPort) {
+        boolean replica = server >= 0 && (replicaPort || !forwarding.value()) && standalone.get(server).isReplicatedHere();
+        if (replicaPort && !replica) {
             // After an error, clients would not try their next replica.
             client.close();
             return;

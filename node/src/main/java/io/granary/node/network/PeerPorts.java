@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The standalone, replica and Sentinel ports of the nodes of the cluster. The bus does not carry these ports, so this node polls the other
  * nodes in turn, about one each second. It asks a new or returning node at once. Until a node has answered, it is assumed to have the ports
- * of this node. A node polls only if it has a Sentinel port or a replica port. Any thread may call this class.
+ * of this node. A node polls only if it has a Sentinel port or a replica port. With {@code standalone-forwarding no}, the standalone port
+ * of a node is its replica port, too. Any thread may call this class.
  */
 public final class PeerPorts {
 
@@ -80,6 +81,8 @@ public final class PeerPorts {
     private final Clock clock;
     private final NodeLog log;
     private final NodeThreads threads;
+    /** The port at which this node serves reads while it is a replica. */
+    private final Kind forReads;
     private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
     private volatile boolean replicaPortHere;
     private volatile boolean replicaPortAtPeer;
@@ -94,8 +97,9 @@ public final class PeerPorts {
         this.clock = clock;
         this.log = log;
         this.threads = threads;
-        configuration.text(Kind.REPLICA.plain).onChange(this::configure);
-        configuration.text(Kind.REPLICA.tls).onChange(this::configure);
+        forReads = configuration.flag("standalone-forwarding").value() ? Kind.REPLICA : Kind.STANDALONE;
+        configuration.text(forReads.plain).onChange(this::configure);
+        configuration.text(forReads.tls).onChange(this::configure);
         configure();
     }
 
@@ -187,7 +191,9 @@ public final class PeerPorts {
     }
 
     private String own(String directive) {
-        return String.valueOf(configuration.rawValue(directive));
+        String source = directive.equals(Kind.REPLICA.plain) ? forReads.plain
+                : directive.equals(Kind.REPLICA.tls) ? forReads.tls : directive;
+        return String.valueOf(configuration.rawValue(source));
     }
 
     private @Nullable Map<String, String> reportOf(NodeView node) {

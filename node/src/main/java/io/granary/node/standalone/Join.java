@@ -314,7 +314,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             return;
         }
         // only after the owner was read, because an outage is noted before its successor is published
-        if (ownSession && entrance.endsOwnSessions()) {
+        if (!entrance.forwards(ownSession)) {
             closeLingering();
             return;
         }

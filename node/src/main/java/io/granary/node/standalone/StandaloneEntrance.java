@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clients that have come to this node for a standalone server inside the cluster. If this node serves the server, they get a session.
- * Otherwise each of them has a {@link Join} to the owner of the server's slot.
+ * Otherwise each of them has a {@link Join} to the owner of the server's slot. With {@code standalone-forwarding no}, a join only waits
+ * while there is no owner, and disconnects its client if another node becomes the owner.
  */
 public final class StandaloneEntrance implements StandaloneClients {
 
@@ -80,6 +81,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     private final Map<Channel, NodeId> dialled = new LinkedHashMap<>();
     private final LongAdder bytes = new LongAdder();
     private final LongSetting sentinelPort;
+    private final boolean forwards;
     /** Whether Sentinel clients may have come here because this node was the owner. */
     private final AtomicBoolean wasOwner = new AtomicBoolean();
     /** Whether the server has been unavailable since this node last served a client. A planned change has no such gap. */
@@ -105,6 +107,7 @@ public final class StandaloneEntrance implements StandaloneClients {
         requests = new FirstRequests(table);
         patienceMs = configuration.number("cluster-node-timeout");
         sentinelPort = configuration.number("sentinel-port");
+        forwards = configuration.flag("standalone-forwarding").value();
         port = configuration.text("standalone-port");
         securedPort = configuration.text("standalone-tls-port");
         port.onChange(this::prepare);
@@ -245,7 +248,7 @@ public final class StandaloneEntrance implements StandaloneClients {
 
     /** Prepares connections if this node has a port for the server. */
     private void prepare() {
-        if (StandalonePorts.of(port, server) != 0 || StandalonePorts.of(securedPort, server) != 0) {
+        if (forwards && (StandalonePorts.of(port, server) != 0 || StandalonePorts.of(securedPort, server) != 0)) {
             loop().execute(() -> prepared.look(owner()));
         }
     }
@@ -346,11 +349,13 @@ public final class StandaloneEntrance implements StandaloneClients {
     }
 
     /**
-     * Whether the sessions of this node end instead of continuing at the new owner. After an outage, their pops may be so old that the
-     * read timeout of the worker expires while the reply is in transit.
+     * Whether a client may continue at the owner, instead of being disconnected. After an outage, the pops of this node's sessions may be
+     * so old that the read timeout of the worker expires while the reply is in transit.
+     *
+     * @param ownSession whether this node was the last one that has served the client
      */
-    boolean endsOwnSessions() {
-        return outage.get() && pops().atLeastOnce();
+    boolean forwards(boolean ownSession) {
+        return forwards && !(ownSession && outage.get() && pops().atLeastOnce());
     }
 
     boolean isDraining() {

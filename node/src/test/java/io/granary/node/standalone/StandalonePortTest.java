@@ -73,14 +73,15 @@ class StandalonePortTest {
     }
 
     @Test
-    void theServerListsItsReplicasButNotTheirDataPorts() {
+    void theServerCountsItsReplicasButShowsNoDataPortsToClients() {
         try (EmbeddedCluster shard = EmbeddedCluster.startWithReplicas(1, 1); Connection node = Connection.raw(shard.node(0).port())) {
             int port = StandalonePorts.open(shard.node(0));
             await().until(() -> node.ask("ROLE").items().get(2).items().size() == 1);
             try (Connection client = Connection.raw(port)) {
-                assertThat(client.ask("ROLE").items().get(2).items()).map(replica -> replica.items().get(1).text()).containsExactly("0");
-                assertThat(client.ask("INFO").text()).contains("connected_slaves:1", "tcp_port:" + port, "slave0:ip=127.0.0.1,port=0,",
-                        "owner_copy0:ip=127.0.0.1,port=" + shard.node(1).port());
+                assertThat(client.ask("ROLE").items().get(2).items()).isEmpty();
+                assertThat(client.ask("INFO").text()).contains("connected_slaves:1", "tcp_port:" + port,
+                        "owner_copy0:ip=127.0.0.1,port=" + shard.node(1).port()).doesNotContain("slave0:");
+                assertThat(client.ask("CONFIG", "GET", "port").items().getLast().text()).isEqualTo(Integer.toString(port));
             }
             assertThat(node.ask("INFO").text()).contains("connected_slaves:1", "port=" + shard.node(1).port());
         }

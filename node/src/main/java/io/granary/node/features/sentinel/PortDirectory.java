@@ -36,19 +36,23 @@ final class PortDirectory {
 
     /**
      * Has the servers for which this node has a port and knows an owner. This node stands in for an owner without a port or a valid
-     * address, because it forwards its clients. It does not stand in for an owner that rejects its polls: that owner would reject the
+     * address, if it forwards its clients. It does not stand in for an owner that rejects its polls: that owner would reject the
      * forwarded clients, too.
      */
     Outlook outlook(ClusterView view) {
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
+        boolean forwards = configuration.flag("standalone-forwarding").value();
         Map<String, Place> servers = new LinkedHashMap<>();
         Map<String, NodeView> owners = new HashMap<>();
         Map<String, List<Place>> replicas = new HashMap<>();
         for (int server = 0; server < names.size(); server++) {
             Place here = place(view.myself(), Kind.STANDALONE, server);
             NodeView owner = view.owner(StandaloneDatabases.slotOfServer(server));
-            if (here.isOpen() && owner != null && !ports.areRefused(owner)) {
-                Place there = place(owner, Kind.STANDALONE, server);
+            if (!here.isOpen() || owner == null || ports.areRefused(owner)) {
+                continue;
+            }
+            Place there = place(owner, Kind.STANDALONE, server);
+            if (isUsable(there) || forwards) {
                 servers.put(names.get(server), isUsable(there) ? there : here);
                 owners.put(names.get(server), owner);
                 replicas.put(names.get(server), replicas(view, owner, server));

@@ -34,7 +34,7 @@ final class SentinelReplies {
             "MASTER <master-name>", "    Show the state and info of the specified master.",
             "MASTERS", "    Show a list of monitored masters and their state.",
             "MYID", "    Return the ID of the Sentinel instance.",
-            "REPLICAS <master-name>", "    Show a list of the replicas that have a standalone-replica-port, and their state.",
+            "REPLICAS <master-name>", "    Show a list of the replicas that serve reads, and their state.",
             "SENTINELS <master-name>", "    Show a list of Sentinel instances for this master and their state.",
             "HELP", "    Print this help.");
     private static final CommandException NO_SERVER = Errors.err("No such master with that name");

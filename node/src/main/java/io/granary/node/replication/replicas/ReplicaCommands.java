@@ -327,7 +327,8 @@ public final class ReplicaCommands {
             roleOfReplica(reply, site, 0, "connect", -1);
             return;
         }
-        List<ReplicaLink> online = replicas.links().stream().filter(ReplicaLink::isOnline).toList();
+        List<ReplicaLink> online = replicas.links().stream()
+                .filter(link -> link.isOnline() && (server < 0 || ports.ofReplica(link.identity(), server) != 0)).toList();
         reply.array(3);
         reply.bulk("master");
         reply.integer(replicas.history().offset());

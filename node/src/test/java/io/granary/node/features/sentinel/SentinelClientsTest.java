@@ -179,7 +179,8 @@ class SentinelClientsTest {
             int replica = StandalonePorts.open(cluster.node(1), "standalone-replica-port");
             StandalonePorts.open(cluster.node(0), "standalone-replica-port");
             await().atMost(TIMEOUT).untilAsserted(() -> assertThat(replies(primary, "INFO") + replies(replica, "INFO"))
-                    .contains("port=" + replica + ",state=online", "port=0,state=online", "master_port:" + primary));
+                    .contains("port=" + replica + ",state=online", "connected_slaves:2", "master_port:" + primary)
+                    .doesNotContain("slave1:"));
             try (var lettuce = MasterReplica.connect(client, StringCodec.UTF8, RedisURI.create("127.0.0.1", replica))) {
                 lettuce.setReadFrom(ReadFrom.REPLICA);
                 assertThat(lettuce.sync().set("key", "value")).isEqualTo("OK");
