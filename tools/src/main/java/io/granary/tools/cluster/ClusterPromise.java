@@ -140,8 +140,12 @@ public final class ClusterPromise {
     static List<NodeReport> eligible(Survey survey, NodeReport primary) {
         // a node before 0.3 does not tell its kind of quorum
         boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
-        return survey.replicasOf(primary).stream()
-                .filter(replica -> counted(primary) < 0 || (replica.isGranary() && (!zones || isInOtherZone(replica, primary)))).toList();
+        return survey.replicasOf(primary).stream().filter(replica -> counted(primary) < 0 || canCount(replica, primary, zones)).toList();
+    }
+
+    /** Whether a replica counts for the write quorum of its primary once it is in sync. */
+    static boolean canCount(NodeReport replica, NodeReport primary, boolean zones) {
+        return replica.isGranary() && (!zones || isInOtherZone(replica, primary));
     }
 
     private long inSync(NodeReport primary) {

@@ -139,14 +139,15 @@ public final class ClusterVoters {
         if (!down().isEmpty()) {
             return new Advice(survey).start(down());
         }
-        for (List<NodeReport> list : List.of(best(), filled(List.of(), USUAL, _ -> true))) {
-            if (crowded(list, list.size(), domain).isEmpty()) {
-                return Remedy.of(Remedy.Action.SET_VOTERS, "Run " + command(list), list);
-            }
-        }
         String place = survey.caller().local() ? "" : domain == FailureDomain.ZONE ? " in a further zone" : " on a further machine";
-        return Remedy.of(Remedy.Action.SET_VOTERS,
-                "Start an empty node" + place + ", and run " + new Advice(survey).addReplica(), place);
+        return spreadOver(domain).orElse(Remedy.of(Remedy.Action.SET_VOTERS,
+                "Start an empty node" + place + ", and run " + new Advice(survey).addReplica(), place));
+    }
+
+    /** The command that names such voters; empty if the members are in too few places. */
+    Optional<Remedy> spreadOver(FailureDomain domain) {
+        return Stream.of(best(), filled(List.of(), USUAL, _ -> true)).filter(list -> crowded(list, list.size(), domain).isEmpty())
+                .findFirst().map(list -> Remedy.of(Remedy.Action.SET_VOTERS, "Run " + command(list), list));
     }
 
     private String command(List<NodeReport> list) {

@@ -15,18 +15,24 @@ import java.util.Optional;
 record NodePromise(Promise position, boolean saved, Quorum quorum, boolean linearizable, boolean exclusion) {
 
     /** The values of {@code cluster-write-quorum}, the weakest first. */
-    enum Quorum { NO, MAJORITY, ZONES }
+    enum Quorum {
+        NO, MAJORITY, ZONES;
+
+        static Quorum of(String value) {
+            return switch (value) {
+                case "no" -> NO;
+                case "zones" -> ZONES;
+                default -> MAJORITY;
+            };
+        }
+    }
 
     static final NodePromise NONE = new NodePromise(Promise.OFF, true, Quorum.NO, false, false);
 
     /** Empty for a node that does not answer, for other servers, and for versions before 0.3. */
     static Optional<NodePromise> of(NodeReport node) {
         InfoText info = node.info();
-        Quorum quorum = switch (info.text("write_quorum")) {
-            case "no" -> Quorum.NO;
-            case "zones" -> Quorum.ZONES;
-            default -> Quorum.MAJORITY;
-        };
+        Quorum quorum = Quorum.of(info.text("write_quorum"));
         return Promise.of(info.text("promise")).map(position -> new NodePromise(position, info.number("promise_saved") == 1, quorum,
                 info.number("linearizable_reads") == 1, info.number("replica_exclusion") == 1));
     }

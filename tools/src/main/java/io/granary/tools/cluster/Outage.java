@@ -108,8 +108,9 @@ final class Outage {
         NodeReport first = owners.stream().filter(this::isLost).findFirst().orElseThrow();
         return Optional.of(new Harm(
                 "it has " + ownersIn(place) + " of the " + owners.size() + " primaries, and a failover needs most of them",
-                Remedy.own(relief().map(replica -> "Run " + survey.command("failover", replica.address().toString()))
-                        .orElse(startWithout("a primary") + advice.addReplica(first)))));
+                relief().map(replica -> Remedy.own("Run " + survey.command("failover", replica.address().toString())))
+                        .or(() -> voters.canBeNamed() ? voters.spreadOver(domain) : Optional.empty())
+                        .orElse(Remedy.own(startWithout("a primary") + advice.addReplica(first)))));
     }
 
     /**

@@ -58,6 +58,14 @@ public record Survival(List<String> survived, String text, Optional<Finding> war
         return "the loss of any one " + String.join(" or ", survived.size() == 1 ? survived : survived.subList(1, survived.size()));
     }
 
+    public boolean exceeds(Survival other) {
+        return survived.size() > other.survived.size();
+    }
+
+    public boolean advisesVoters() {
+        return warning.filter(finding -> finding.remedy().action() == Remedy.Action.SET_VOTERS).isPresent();
+    }
+
     public String withAdvice() {
         return warning.map(finding -> text + ". " + finding.next()).orElse(text);
     }

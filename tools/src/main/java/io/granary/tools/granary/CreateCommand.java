@@ -7,6 +7,7 @@ import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
+import io.granary.tools.cluster.Forecast;
 import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Placement;
@@ -30,7 +31,8 @@ import picocli.CommandLine.Parameters;
             "Creates a cluster from empty nodes.",
             "Slots are divided evenly among the primaries. Where possible, replicas are placed in different availability zones and on "
                     + "different hosts than their primaries. The command returns when all nodes report that the cluster is ok, and "
-                    + "is safe to repeat, for example after an interruption. Fewer than three shards require --voters. A node with "
+                    + "is safe to repeat, for example after an interruption. Fewer than three shards require --voters. Larger "
+                    + "clusters get named voters if they need them to survive the loss of a machine or zone. A node with "
                     + "`cluster-witness yes` stores no keys."})
 final class CreateCommand implements Callable<Integer> {
 
@@ -43,7 +45,7 @@ final class CreateCommand implements Callable<Integer> {
             description = "replicas per primary; leftover nodes become additional replicas (default: ${DEFAULT-VALUE})")
     private int replicas;
 
-    @Option(names = "--promise", description = PromiseCommand.OPTION)
+    @Option(names = "--promise", description = PromiseCommand.OPTION + ". It does not enable the append-only file")
     private boolean promise;
 
     @Option(names = "--voters", description = VotersCommand.OPTION)
@@ -73,13 +75,17 @@ final class CreateCommand implements Callable<Integer> {
             screen.say("... waiting until all nodes answer");
             deadline.await(() -> Survey.of(addresses, options.access()).reachable());
         }
-        Placement placement = placement(Survey.of(addresses, options.access()));
+        Survey survey = Survey.of(addresses, options.access());
+        Placement placement = placement(survey);
         Formation formation = new Formation(addresses, placement, options.access(), text -> screen.say("... " + text));
+        Forecast forecast = Forecast.of(survey, placement, promise);
+        voters |= forecast.needsVoters();
         if (formation.isFormed()) {
             return finish(addresses, formation.awaitOk(deadline), false, deadline);
         }
         requirePossible(formation);
         show(placement, screen);
+        screen.say("Survives: " + (voters ? forecast.withBestVoters() : forecast).survival().text());
         options.consent().require(screen, "Form this cluster?");
         return finish(addresses, formation.form(deadline), true, deadline);
     }
@@ -91,6 +97,11 @@ final class CreateCommand implements Callable<Integer> {
                 "--replicas " + replicas + " needs " + (1 + replicas) + " nodes that are no witnesses");
         if (voters && !survey.voters().canBeNamed()) {
             throw new IOException("--voters needs Granary 0.5 on all nodes, but they run " + Checkup.buildsText(survey.answering()));
+        }
+        for (NodeReport node : survey.reports()) {
+            if (!node.reachable()) {
+                throw new IOException("node " + node.address() + ": " + node.problem());
+            }
         }
         return Placement.of(
                 withData, survey.reports().stream().collect(Collectors.toMap(NodeReport::address, NodeReport::location)), replicas);
@@ -159,7 +170,19 @@ final class CreateCommand implements Callable<Integer> {
         }
         if (promise) {
             screen.say(new ClusterPromise(survey));
+            warnOfMissingAof(survey, screen);
         }
         return ExitCode.OK;
+    }
+
+    /** Unlike {@code up}, this subcommand does not own the configuration files, so a setting would not outlast a restart. */
+    private static void warnOfMissingAof(Survey survey, Screen screen) {
+        List<String> without = survey.answering().stream().filter(node -> !node.isWitness() && node.info().number("aof_enabled") != 1)
+                .map(node -> node.address().toString()).toList();
+        if (!without.isEmpty()) {
+            screen.warn("--promise does not enable the append-only file, so a shard loses writes if all its nodes crash. Run "
+                    + survey.command("call", "CONFIG SET appendonly yes") + ", and add appendonly yes to the configuration of "
+                    + String.join(" ", without));
+        }
     }
 }

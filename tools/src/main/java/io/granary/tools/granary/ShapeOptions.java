@@ -18,7 +18,7 @@ final class ShapeOptions {
     private @Nullable Integer replicas;
 
     @Option(names = "--allow-no-failover",
-            description = "accept a topology that loses automatic failover, or confines a shard to one machine or zone")
+            description = "accept a topology that no longer survives the loss of a node, machine or zone")
     private boolean allowsNoFailover;
 
     boolean given() {

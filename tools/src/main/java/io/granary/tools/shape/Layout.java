@@ -2,7 +2,6 @@ package io.granary.tools.shape;
 
 import io.granary.node.formation.Location;
 import io.granary.slots.SlotSet;
-import io.granary.tools.cluster.ClusterVoters;
 import io.granary.tools.plan.Holder;
 import io.granary.tools.plan.Plan;
 import java.util.List;
@@ -46,14 +45,6 @@ record Layout(List<Member> members, List<String> voters, boolean canNameVoters) 
         return owners().stream().allMatch(owner -> spans(owner.id(), place));
     }
 
-    /** The number of shards in which a replica would be elected if the primary crashed. */
-    long shardsWithFailover() {
-        int votes = voters.isEmpty() ? owners().size() : voters.size();
-        return votes < ClusterVoters.USUAL ? 0 : owners().stream()
-                .filter(owner -> shard(owner.id()).stream().anyMatch(node -> !node.isPrimary() && node.kind() == Member.Kind.ORDINARY))
-                .count();
-    }
-
     /** The expected result of a step. */
     Layout after(Step step) {
         return switch (step) {
@@ -73,6 +64,14 @@ record Layout(List<Member> members, List<String> voters, boolean canNameVoters) 
             case Step.Remove(String node) ->
                     new Layout(members.stream().filter(each -> !each.id().equals(node)).toList(), voters, canNameVoters);
         };
+    }
+
+    Layout after(List<Step> steps) {
+        Layout layout = this;
+        for (Step step : steps) {
+            layout = layout.after(step);
+        }
+        return layout;
     }
 
     private Layout moving(String node, String shard) {

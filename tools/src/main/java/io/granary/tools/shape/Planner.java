@@ -31,34 +31,38 @@ final class Planner {
 
     private final Layout layout;
     private final Shape shape;
+    private final boolean namesVoters;
     /** The primaries of the shards to keep. */
     private final List<String> kept;
     private final Staffing staffing;
 
-    private Planner(Layout layout, Shape shape) {
+    private Planner(Layout layout, Shape shape, boolean namesVoters) {
         this.layout = layout;
         this.shape = shape;
+        this.namesVoters = namesVoters;
         kept = keptShards();
         staffing = new Staffing(layout, kept, shape.nodesPerShard());
     }
 
-    /** Empty if the cluster has the shape. */
-    static Optional<Step> next(Layout layout, Shape shape) {
-        return new Planner(layout, shape).next();
-    }
-
-    /** All steps, provided that the cluster changes no role by itself. */
-    static List<Step> plan(Layout layout, Shape shape) {
+    /**
+     * All steps, provided that the cluster changes no role by itself.
+     *
+     * @param namesVoters whether the cluster gets named voters even if it has enough primaries
+     */
+    static List<Step> plan(Layout layout, Shape shape, boolean namesVoters) {
         List<Step> steps = new ArrayList<>();
         Layout expected = layout;
-        for (Optional<Step> step = next(expected, shape); step.isPresent(); step = next(expected, shape)) {
+        while (true) {
+            Step step = new Planner(expected, shape, namesVoters).next().orElse(null);
+            if (step == null) {
+                return steps;
+            }
             if (steps.size() == stepsMax(layout)) {
                 throw new IllegalStateException("the plan does not end: " + steps);
             }
-            steps.add(step.get());
-            expected = expected.after(step.get());
+            steps.add(step);
+            expected = expected.after(step);
         }
-        return steps;
     }
 
     /** Far more steps than a plan has. */
@@ -98,7 +102,7 @@ final class Planner {
         return layout.members().stream().filter(node -> node.stays() && !node.joined()).findFirst().map(node -> new Step.Add(node.id()));
     }
 
-    /** Fewer than three primaries cannot elect a replica, so they need named voters. An operator's sound list stays. */
+    /** Fewer than three primaries cannot elect a replica, so they always need named voters. An operator's sound list stays. */
     private Optional<Step> setVoters() {
         List<String> voters = layout.voters();
         List<Member> others = new ArrayList<>(layout.members().stream().filter(Member::stays).toList());
@@ -108,7 +112,7 @@ final class Planner {
             // two named voters would stop the cluster when either one fails
             return intact ? Optional.empty() : Optional.of(new Step.SetVoters(List.of()));
         }
-        boolean needed = shape.shards() < ClusterVoters.USUAL && shape.replicas() > 0 && layout.canNameVoters();
+        boolean needed = namesVoters || (shape.shards() < ClusterVoters.USUAL && shape.replicas() > 0 && layout.canNameVoters());
         if (voters.isEmpty() ? !needed : (intact && voters.size() >= ClusterVoters.USUAL)) {
             return Optional.empty();
         }

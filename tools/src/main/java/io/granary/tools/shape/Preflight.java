@@ -10,6 +10,7 @@ import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ShardGrowth;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.Survival;
 import io.granary.tools.move.Measure;
 import io.granary.tools.move.SlotCensus;
 import io.granary.tools.plan.Move;
@@ -40,7 +41,7 @@ final class Preflight {
 
     List<Step> plan() throws IOException {
         requireMembers();
-        List<Step> steps = Planner.plan(start, shape);
+        List<Step> steps = roster.plan(shape);
         Layout expected = start;
         for (Step step : steps) {
             refuse(objection(step, expected));
@@ -48,7 +49,7 @@ final class Preflight {
             requireWritable(expected);
         }
         if (!shape.allowsNoFailover()) {
-            refuse(lostFailover(expected).map(loss -> loss + ". --allow-no-failover accepts this"));
+            requireTolerance(expected);
         }
         for (Step step : steps) {
             if (step instanceof Step.MoveSlots(Plan plan)) {
@@ -116,15 +117,13 @@ final class Preflight {
         return Replies.setting(links.require(cluster.owners().getFirst(), "CONFIG", "GET", name));
     }
 
-    private Optional<String> lostFailover(Layout end) {
-        if (end.shardsWithFailover() < Math.min(start.shardsWithFailover(), shape.shards())) {
-            return Optional.of("automatic failover would be lost: it needs a replica in each shard, and three voters");
+    private void requireTolerance(Layout end) throws IOException {
+        Survival now = Survival.of(cluster).orElseThrow();
+        Survival planned = roster.forecast(end).survival();
+        if (now.exceeds(planned)) {
+            throw refusal("automatic failover would be lost. The cluster survives the loss of any one " + now.survived().getLast()
+                    + " now. Afterwards it survives: " + planned.text() + ". --allow-no-failover accepts this");
         }
-        if (start.allShardsSpan(Location::host) && !end.allShardsSpan(Location::host)) {
-            return Optional.of("a shard would have all its nodes on one machine");
-        }
-        return Optional.of("a shard would have all its nodes in one zone")
-                .filter(_ -> start.allShardsSpan(Location::zone) && !end.allShardsSpan(Location::zone));
     }
 
     /** Checks replicas, too: they ignore their limits only until the next failover. */

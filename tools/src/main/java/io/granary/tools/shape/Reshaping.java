@@ -75,10 +75,11 @@ public final class Reshaping {
             operator.finishMigrations(first.cluster());
             for (int steps = Planner.stepsMax(first.layout()); steps > 0; steps--) {
                 Roster roster = stable("the same command resumes when the cluster is ok: ");
-                Step step = Planner.next(roster.layout(), shape).orElse(null);
-                if (step == null) {
+                List<Step> plan = roster.plan(shape);
+                if (plan.isEmpty()) {
                     return Optional.of(roster.cluster());
                 }
+                Step step = plan.getFirst();
                 // also keeps the cluster from recording the failovers as choices of the operator
                 Spreading.pause(roster.cluster().answering(), 2 * timeoutMs + Rehearsals.LIMIT_MS, access);
                 operator.begins(step, roster.all());

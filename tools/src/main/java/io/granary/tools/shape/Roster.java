@@ -3,6 +3,7 @@ package io.granary.tools.shape;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Forecast;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Stability;
 import io.granary.tools.cluster.Survey;
@@ -95,6 +96,22 @@ record Roster(Survey listed, Survey all) {
                 cluster.find(node.self().primaryId()).filter(NodeReport::isPrimary).orElse(node).id(), node.slots())).toList();
         VoterReport voters = cluster.owners().getFirst().voters();
         return new Layout(members, voters == null ? List.of() : voters.lists().getLast(), all.voters().canBeNamed());
+    }
+
+    /**
+     * The steps to a shape, with named voters if the result survives more with them. A cluster that already has the shape gets no voters
+     * if a failover would do, because the nodes spread their primaries by themselves.
+     */
+    List<Step> plan(Shape shape) {
+        Layout layout = layout();
+        List<Step> steps = Planner.plan(layout, shape, false);
+        Forecast result = forecast(layout.after(steps));
+        return result.needsVoters() && (!steps.isEmpty() || result.survival().advisesVoters()) ? Planner.plan(layout, shape, true) : steps;
+    }
+
+    Forecast forecast(Layout planned) {
+        return Forecast.of(cluster(), planned.members().stream()
+                .map(member -> new Forecast.Role(node(member.id()), node(member.shard()), member.slots())).toList(), planned.voters());
     }
 
     private static Member.Kind kind(NodeReport node) {

@@ -4,7 +4,7 @@ package io.granary.tools.shape;
  * The desired shape of a cluster.
  *
  * @param replicas the number of replicas per shard
- * @param allowsNoFailover whether the operator accepts that the cluster loses its automatic failover
+ * @param allowsNoFailover whether the operator accepts that the cluster survives less than before
  * @param keepsSlots whether uneven slots stay as they are, unless a shard is added or dissolved
  */
 public record Shape(int shards, int replicas, boolean allowsNoFailover, boolean keepsSlots) {

@@ -73,11 +73,11 @@ class ReshapeTest extends WithOperator {
     }
 
     /** Reshapes under load, with a new run for each step. */
-    private static void reshapeStepByStep(Site site, Clients clients, String nodes, int shards) throws IOException {
+    private static void reshapeStepByStep(Site site, Clients clients, String nodes, int shards, String... options) throws IOException {
         underLoad(clients, () -> {
             for (int runs = 0; runs < RUNS_MAX; runs++) {
                 try {
-                    Run run = Run.printingTo(new OneStep(), command(site, nodes, shards, ""));
+                    Run run = Run.printingTo(new OneStep(), command(site, nodes, shards, String.join(" ", options)));
                     if (run.code() == 0) {
                         return;
                     }
@@ -136,7 +136,8 @@ class ReshapeTest extends WithOperator {
         try (Site site = site(Setting.ZONES_ON_DISK, 1, 3, "abca")) {
             Clients clients = new Clients(site);
             call(site, 0, "FUNCTION", "LOAD", "#!lua name=shop\nredis.register_function('one', function() return 1 end)");
-            reshapeStepByStep(site, clients, "0123", 2);
+            // a shard of two nodes has no second zone after a loss
+            reshapeStepByStep(site, clients, "0123", 2, "--allow-no-failover");
             assertThat(survey(site).reports()).allMatch(node -> node.info().number("number_of_libraries") == 1);
             reshapeStepByStep(site, clients, "123", 1);
             assertSurvives(site, clients, survey(site).owners().getFirst().location().host());
@@ -186,10 +187,10 @@ class ReshapeTest extends WithOperator {
             List<String> before = roles(site);
 
             assertThat(Run.expecting(0, command(site, "01234567", 4, "--dry-run --json")).json().get("plan").findValuesAsText("action"))
-                    .containsExactly("add", "add", "replicate", "move-slots");
+                    .containsExactly("add", "add", "set-voters", "replicate", "move-slots");
             assertThat(Run.expecting(1, command(site, "024", 3, "")).err()).contains("automatic failover would be lost");
             assertThat(Run.expecting(1, command(site, "01", 1, "")).err()).contains("automatic failover would be lost");
-            assertThat(Run.expecting(1, command(site, "056", 1, "")).err()).contains("on one machine");
+            assertThat(Run.expecting(1, command(site, "056", 1, "")).err()).contains("but not of the machine a");
             assertThat(Run.expecting(1, command(site, "0123456", 3, "")).err()).contains("needs 6 data nodes");
             assertThat(Run.expecting(1, command(site, "012344", 3, "")).err()).contains("listed twice");
             call(site, 1, "CONFIG", "SET", "maxmemory", "2mb");

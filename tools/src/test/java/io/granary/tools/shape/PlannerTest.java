@@ -12,7 +12,6 @@ import io.granary.tools.plan.Plan;
 import io.granary.tools.plan.Rebalance;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -56,12 +55,9 @@ class PlannerTest {
         "abcd, '', 2, 1, set-voters detach replicate move-slots"})
     void usualChangesTakeFewStepsAndSpreadEachShard(String shards, String newNodes, int count, int replicas, String actions) {
         Layout layout = layout(shards, newNodes);
-        List<Step> plan = Planner.plan(layout, new Shape(count, replicas, false));
+        List<Step> plan = Planner.plan(layout, new Shape(count, replicas, false), false);
         assertThat(plan.stream().map(Step::action).collect(Collectors.joining(" "))).isEqualTo(actions);
-        for (Step step : plan) {
-            layout = layout.after(step);
-        }
-        assertThat(layout.allShardsSpan(Location::host)).isTrue();
+        assertThat(layout.after(plan).allShardsSpan(Location::host)).isTrue();
     }
 
     @ParameterizedTest
@@ -73,8 +69,9 @@ class PlannerTest {
         Layout weighted = even.after(new Step.MoveSlots(Rebalance.bySlots(even.owners().stream()
                 .map(owner -> new Holder(owner.id(), owner.slots(), owner.id().equals("n0") ? 3 : 1)).toList(), 0)));
         Shape shape = new Shape(count, replicas, false);
-        assertThat(Planner.plan(weighted, shape)).anyMatch(Step.MoveSlots.class::isInstance);
-        assertThat(Planner.plan(weighted, shape.keepingSlots()).stream().anyMatch(Step.MoveSlots.class::isInstance)).isEqualTo(moves);
+        assertThat(Planner.plan(weighted, shape, false)).anyMatch(Step.MoveSlots.class::isInstance);
+        assertThat(Planner.plan(weighted, shape.keepingSlots(), false).stream().anyMatch(Step.MoveSlots.class::isInstance))
+                .isEqualTo(moves);
     }
 
     @Test
@@ -111,10 +108,12 @@ class PlannerTest {
     private static void play(Layout start, Shape shape, Random random) {
         Layout layout = start;
         int steps = 0;
-        for (Optional<Step> step = Planner.next(layout, shape); step.isPresent(); step = Planner.next(layout, shape)) {
+        boolean voters = random.nextBoolean();
+        for (List<Step> plan = Planner.plan(layout, shape, voters); !plan.isEmpty(); plan = Planner.plan(layout, shape, voters)) {
+            Step step = plan.getFirst();
             assertThat(++steps).isLessThan(Planner.stepsMax(start));
-            assertThat(isSafe(step.get(), layout, shape)).as("%s in %s", step, layout).isTrue();
-            layout = disturbed(layout, step.get(), random);
+            assertThat(isSafe(step, layout, shape)).as("%s in %s", step, layout).isTrue();
+            layout = disturbed(layout, step, random);
         }
         assertThat(layout.members()).hasSize(shape.dataNodes()).allMatch(Member::stays);
         assertThat(layout.owners()).hasSize(shape.shards());
@@ -122,8 +121,8 @@ class PlannerTest {
             assertThat(layout.shard(owner.id())).hasSize(shape.nodesPerShard());
             assertThat(owner.slots().size() * shape.shards() / (double) Slot.COUNT).isBetween(0.97, 1.03);
         }
-        if (shape.replicas() > 0 && shape.dataNodes() >= 3) {
-            assertThat(layout.shardsWithFailover()).isEqualTo(shape.shards());
+        if ((voters || shape.replicas() > 0) && shape.dataNodes() >= 3) {
+            assertThat(voters || !layout.voters().isEmpty() ? layout.voters().size() : shape.shards()).isGreaterThanOrEqualTo(3);
         }
     }
 
