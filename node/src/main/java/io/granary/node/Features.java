@@ -66,8 +66,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
                 peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
-                base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current,
-                () -> peers.cluster().olderMembers());
+                base.faults(), linkFile(base, "search-links-cluster"), new SearchDirectives(base.configuration())::current);
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
         return new Features(List.of(following, sources, indexes, search, undo, compare, balance, sentinel, compression), sourcedKeys,
                 search.answers());
@@ -82,8 +81,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(),
                 copies.appendOnlyFile()::makeDurable, peers.nodes(), node::allocator, base.configuration(), base.clock(), base.faults(),
-                base.log(), following, storage.history(), node::services, peers.agreement().travelling(),
-                () -> peers.cluster().olderMembers()),
+                base.log(), following, storage.history(), node::services, peers.agreement().travelling()),
                 copies.replicas(), clients.registry(), base.surroundings().disk());
     }
 

@@ -13,7 +13,6 @@ import io.granary.node.network.EventLoops;
 import io.granary.node.network.StalledLoops;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.problem.Problems;
-import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.replication.replicas.ReplicationProblems;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.tls.CertificateProblems;
@@ -54,8 +53,7 @@ final class NodeProblems {
                 new ClusterProblems(cluster, lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts.getAsInt()), logins,
                 new CertificateProblems(base.tls(), base.clock()),
-                node.peers().agreement()::report, node.peers().agreement().promise(),
-                new OlderReplicas(copies.replicas(), cluster::view, base.configuration())));
+                node.peers().agreement()::report, node.peers().agreement().promise()));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         sources.add(files.problems());
         sources.add(copies.replication().room());

@@ -87,7 +87,7 @@ public final class Membership {
         }
         // the flag came in the same release as the promise
         return !state.settings.promised() || state.ownerCount() == 0 || stranger.header().has(BusHeader.TELLS_ALL_OWNERS) ? null
-                : "it cannot keep the promise of this cluster (cluster-promise). Start it with Granary 0.3, or run 'granary promise off'";
+                : "it cannot keep the promise of this cluster (cluster-promise). Start it with Granary, or run 'granary promise off'";
     }
 
     /** Whether the list of a stranger would replace that of this cluster, although no node here is known to have chosen it. */

@@ -98,7 +98,7 @@ final class VoterOrders {
     private @Nullable String unfit(List<NodeId> voters) {
         for (Node node : Answers.members(state)) {
             if (node.dataReceivedMs > 0 && !node.countsNamedVoters && answers(node)) {
-                return "Node " + node.id + " runs another server or a release before 0.5.0, which cannot count named voters";
+                return "Node " + node.id + " runs Redis or Valkey, which cannot count named voters";
             }
         }
         return Answers.speakers(state, voters).stream().filter(node -> !answers(node)).findFirst()

@@ -13,6 +13,9 @@ public final class BusFrame {
     /** How many bytes of a frame tell its length and type. */
     public static final int PREFIX_BYTES = 16;
 
+    /** The version in the stamp of Granary 0.6.0. */
+    private static final int STAMP_VERSION_MIN = 2;
+
     private BusFrame() {}
 
     /** The result of the check. */
@@ -53,6 +56,12 @@ public final class BusFrame {
             return new Refused("bad length " + length + " of a message of type " + type);
         }
         return new Length((int) length);
+    }
+
+    /** Whether a frame with a complete header, which begins at index 0, comes from a Granary release before 0.6.0. */
+    public static boolean isFromUnsupportedRelease(ByteBuffer frame) {
+        return Short.toUnsignedInt(frame.getShort(BusLayout.STAMP_AT)) == BusLayout.STAMP_MARK
+                && Byte.toUnsignedInt(frame.get(BusLayout.STAMP_VERSION_AT)) < STAMP_VERSION_MIN;
     }
 
     private static long leastLength(int code, int count) {

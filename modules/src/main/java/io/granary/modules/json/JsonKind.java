@@ -86,17 +86,6 @@ public final class JsonKind extends ByteKind {
     }
 
     @Override
-    public boolean writeKnownForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
-        Document document = new Document().at(bytes, offset, length);
-        // not if the document has not arrived in full
-        boolean isNew = FormCheck.isComplete(document) && ValueCopy.hasShortNumbers(document, 0);
-        if (isNew) {
-            ValueCopy.usual(document, into);
-        }
-        return isNew;
-    }
-
-    @Override
     public boolean writeNewForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
         if (Listpack.isEmpty(bytes, offset, length)) {
             return false;

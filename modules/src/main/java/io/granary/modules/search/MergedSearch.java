@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reply of an FT.SEARCH over several nodes. Each node has sent its best rows, so the best ones of all are among them. With KNN, only
  * the nearest of all documents count, whatever the order of the reply is. The two rounds of a deep page ({@link Paging}) are the client's
- * request with NOCONTENT and with INKEYS, which version 0.1.0 also knows.
+ * request with NOCONTENT and with INKEYS.
  */
 public final class MergedSearch {
 

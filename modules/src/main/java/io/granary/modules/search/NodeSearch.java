@@ -21,7 +21,7 @@ public final class NodeSearch {
     /** A request for the time since a client has last used an index. Only nodes send it. */
     public static final String IDLE = "FT._IDLE";
 
-    /** The request for the names and aliases of the indexes of single slots. Nodes of 0.3.0 leave the aliases out. */
+    /** The request for the names and aliases of the indexes of single slots. */
     public static final List<String> ALL_NAMES = List.of("FT._LIST", "WITHALIASES");
 
     /** The beginning of the error of a node whose reply would not fit into the heap of the node that merges it. */

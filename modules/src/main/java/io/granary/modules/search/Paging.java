@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
  */
 final class Paging {
 
-    /** The option with which shards leave the {@link LateFields} out of their rows. Version 0.1.0 refuses it by name. */
+    /** The option with which shards leave the {@link LateFields} out of their rows. */
     static final String KEYS_ONLY = "_KEYSONLY";
 
     /** A page is deep if it ends after this row. */
@@ -64,14 +64,7 @@ final class Paging {
             }
             reply.buffer().rewind(mark);
         }
-        try {
-            inTwoRounds.run();
-        } catch (CommandException failure) {
-            if (!failure.text().contains(KEYS_ONLY)) {
-                throw failure;
-            }
-            inOneRound.run();
-        }
+        inTwoRounds.run();
     }
 
     /**

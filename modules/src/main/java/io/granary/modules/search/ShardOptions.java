@@ -2,29 +2,20 @@ package io.granary.modules.search;
 
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.Request;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SearchSettings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The options that a node adds to a client's request before it asks the shards. So the settings of this one node decide on the reply. */
 public final class ShardOptions {
-    /** Only with this option do shards send the arrays of dialect 3. Versions before 0.4.0 can neither send nor read them. */
+    /** Only with this option do shards send the arrays of dialect 3. */
     static final String ARRAYS = "_ARRAYS";
 
     private final Supplier<SearchSettings> current;
-    private final BooleanSupplier upgraded;
 
-    /**
-     * Creates the options of a node.
-     *
-     * @param upgraded whether all nodes have version 0.4.0 or a later one
-     */
-    public ShardOptions(Supplier<SearchSettings> current, BooleanSupplier upgraded) {
+    public ShardOptions(Supplier<SearchSettings> current) {
         this.current = current;
-        this.upgraded = upgraded;
     }
 
     /**
@@ -49,7 +40,7 @@ public final class ShardOptions {
                 if (options.limitRows(settings)) {
                     added.addAll(List.of("LIMIT", Integer.toString(options.offset), Integer.toString(options.rows)));
                 }
-                options.expandOnlyIf(canExpand && upgraded.getAsBoolean());
+                options.expandOnlyIf(canExpand);
                 if (options.namesExpand && !options.expands) {
                     added.addAll(List.of("FORMAT", "STRING"));
                 }
@@ -82,10 +73,8 @@ public final class ShardOptions {
         if (options.timeoutMs == SearchOptions.NOT_GIVEN && settings.failsOnTimeout()) {
             added.addAll(List.of("TIMEOUT", Integer.toString(settings.timeoutMs())));
         }
-        if (options.wantsArrays(settings) && upgraded.getAsBoolean()) {
+        if (options.wantsArrays(settings)) {
             added.add(ARRAYS);
-        } else if (options.expands) {
-            throw new CommandException("ERR FORMAT EXPAND needs version 0.4.0 on all nodes of the cluster");
         }
     }
 }

@@ -111,12 +111,12 @@ final class BusGuard {
         return !spared && !secrets.secrets().isEmpty();
     }
 
-    /** A target has closed a link instead of answering the hello. Other servers and versions before 0.4.0 do so. */
+    /** A target has closed a link instead of answering the hello. Redis and Valkey do so. */
     void unanswered(String target) {
         if (secrets.optional()) {
             withoutHandshake.add(target);
         } else {
-            mismatch(target, "it does not answer the handshake, which needs Granary 0.4.0");
+            mismatch(target, "it does not answer the handshake, which only Granary knows");
         }
     }
 

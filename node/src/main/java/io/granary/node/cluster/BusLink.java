@@ -87,6 +87,11 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
         bus.nonsense(this, reason);
     }
 
+    /** Closes the link, and tells the listener. */
+    void drop() {
+        bus.lost(this, false);
+    }
+
     /** Bytes that wait to be sent. */
     long pendingBytes() {
         return channel == null || channel.unsafe().outboundBuffer() == null

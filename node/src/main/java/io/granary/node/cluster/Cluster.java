@@ -219,11 +219,6 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
-    /** For each member that this process has heard: whether it says that it is Granary before version 0.4.0. From any thread. */
-    public Map<NodeId, Boolean> olderMembers() {
-        return driver().olderMembers();
-    }
-
     /** Drops arriving messages of this type, for tests. A negative type drops none. */
     public void drop(long messageType) {
         if (driver != null) {
@@ -347,7 +342,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         return driver().hindrances();
     }
 
-    private GossipDriver driver() {
+    GossipDriver driver() {
         return Objects.requireNonNull(driver, "cluster mode is disabled");
     }
 

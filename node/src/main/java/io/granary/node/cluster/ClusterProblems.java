@@ -82,6 +82,7 @@ public final class ClusterProblems implements ProblemSource {
         }
         voters(report, view, hindrances);
         cluster.guard().report(report);
+        cluster.driver().unsupportedPeers().report(report);
         handOvers(report, view);
         if (view.myself().isPrimary()) {
             movesKeyByKey(report, view);

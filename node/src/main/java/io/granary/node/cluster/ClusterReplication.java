@@ -46,7 +46,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     private final ObsoleteFiles obsolete;
     private final NodeCondition condition;
     /**
-     * Whether this node hands over to a replica that lets redirected clients wait until it is a primary. Replicas of earlier releases would
+     * Whether this node hands over to a replica that lets redirected clients wait until it is a primary. Redis and Valkey would
      * redirect them back, so paused clients then wait here until this node has become a replica.
      */
     private boolean successorLetsWait;

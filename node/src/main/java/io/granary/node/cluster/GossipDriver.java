@@ -75,6 +75,7 @@ public final class GossipDriver {
     private final Complaints complaints;
     private final ClusterBus bus;
     private final PublishedView shown;
+    private final UnsupportedPeers unsupported;
     private final LinkEvents links;
     private final PubSub pubsub;
     private final CompletableFuture<Void> firstSave = new CompletableFuture<>();
@@ -137,7 +138,8 @@ public final class GossipDriver {
         this.log = log;
         this.clockAnchorMs = clock.unixMs() - TimeUnit.NANOSECONDS.toMillis(clock.nanos());
         this.complaints = new Complaints("Dropped %d more messages of the cluster bus that made no sense", log, clock);
-        this.links = new LinkEvents(this, pubsub, clock, complaints, log);
+        this.unsupported = new UnsupportedPeers(this::view, clock, complaints);
+        this.links = new LinkEvents(this, pubsub, clock, complaints, unsupported, log);
         this.bus = new ClusterBus(links, source, network, tls, protection, guard, complaints, log, threads);
         // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
         this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::tell, clock);
@@ -226,9 +228,8 @@ public final class GossipDriver {
         versions = told;
     }
 
-    /** As {@link Cluster#olderMembers}. */
-    Map<NodeId, Boolean> olderMembers() {
-        return links.olderMembers();
+    UnsupportedPeers unsupportedPeers() {
+        return unsupported;
     }
 
     /** As {@link PublishedView#onOwnersChange}. */
@@ -490,6 +491,8 @@ public final class GossipDriver {
 
     private void carryOut(Output output) {
         switch (output) {
+            case Output.Connect(long link, String host, int busPort) when unsupported.contains(BusGuard.target(host, busPort)) ->
+                run(() -> handle(new Input.LinkDown(link, false)));
             case Output.Connect(long link, String host, int busPort) -> bus.connect(link, host, busPort);
             case Output.Send(long link, BusMessage message) -> bus.send(link, BusEncoder.encode(message));
             case Output.Close(long link) -> bus.close(link);

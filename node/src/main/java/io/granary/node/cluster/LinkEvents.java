@@ -8,6 +8,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.wire.BusDecoder;
+import io.granary.gossip.wire.BusFrame;
 import io.granary.gossip.wire.MessageFrame;
 import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
@@ -17,9 +18,6 @@ import io.granary.node.pubsub.TopicKind;
 import io.granary.node.system.Clock;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
-import java.util.Collections;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What happens on the links of the bus. Messages of the protocol become inputs of the gossip machine, and published messages go to the
@@ -34,14 +32,15 @@ final class LinkEvents implements ClusterBus.Listener {
     private final Clock clock;
     private final Complaints complaints;
     private final NodeLog log;
-    private final Map<NodeId, Boolean> older = new ConcurrentHashMap<>();
+    private final UnsupportedPeers unsupported;
     private long droppedType = -1;
 
-    LinkEvents(GossipDriver driver, PubSub pubsub, Clock clock, Complaints complaints, NodeLog log) {
+    LinkEvents(GossipDriver driver, PubSub pubsub, Clock clock, Complaints complaints, UnsupportedPeers unsupported, NodeLog log) {
         this.driver = driver;
         this.pubsub = pubsub;
         this.clock = clock;
         this.complaints = complaints;
+        this.unsupported = unsupported;
         this.log = log;
     }
 
@@ -78,6 +77,10 @@ final class LinkEvents implements ClusterBus.Listener {
     public void received(BusLink link, byte[] frame) {
         switch (BusDecoder.decode(ByteBuffer.wrap(frame))) {
             case BusDecoder.Message(BusMessage message) when isDropped(message.type()) -> logDropped();
+            case BusDecoder.Message(BusMessage message) when BusFrame.isFromUnsupportedRelease(ByteBuffer.wrap(frame)) -> {
+                unsupported.refuse(link.peerIp(), message.header());
+                link.drop();
+            }
             case BusDecoder.Message(BusMessage message) -> take(link, message);
             case BusDecoder.Ignored(int type) -> log.verbose("Received unknown packet type: " + type);
             case BusDecoder.Refused(String reason) ->
@@ -102,22 +105,7 @@ final class LinkEvents implements ClusterBus.Listener {
         driver.guarded(() -> {
             driver.handleMessage(link.number(), message);
             identify(link, message.header().sender());
-            if (link.known()) {
-                noteVersion(message.header());
-            }
         });
-    }
-
-    private void noteVersion(BusHeader header) {
-        // each node sets this flag from version 0.4.0 on
-        if (older.put(header.sender(), header.stamp() != null && !header.has(BusHeader.COMPARES_OWNERS)) == null) {
-            older.keySet().removeIf(id -> driver.view().node(id) == null);
-        }
-    }
-
-    /** As {@link Cluster#olderMembers}. */
-    Map<NodeId, Boolean> olderMembers() {
-        return Collections.unmodifiableMap(older);
     }
 
     private void identify(BusLink link, NodeId sender) {

@@ -277,7 +277,7 @@ public final class LostSlots implements AutoCloseable {
                 SlotTrim.announceLoss(slot, hint);
                 units.append(hint);
             } catch (CommandException _) {
-                // a replica runs an earlier version, Redis or Valkey
+                // a replica runs Redis or Valkey
             }
         }
 

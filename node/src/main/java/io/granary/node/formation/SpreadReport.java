@@ -17,23 +17,23 @@ import java.util.stream.Stream;
  * @param leaving whether it hands over for a shutdown, an upgrade or its disk. Such a failover is no choice of an operator
  * @param neededBytes the memory that a successor needs, and {@code roomBytes} the memory that this node offers as a successor
  * @param avoided the machines from which an operator has taken all primaries
- * @param diskStallMs as {@link ReplicaFitness#diskStallMs}; release 0.4.0 does not tell it
+ * @param diskStallMs as {@link ReplicaFitness#diskStallMs}
  */
 record SpreadReport(
         String machine, long waitMs, boolean keepsRole, boolean leaving, long neededBytes, long roomBytes, List<String> avoided,
         long diskStallMs) {
 
-    private static final int LINES = 7;
+    private static final int LINES = 8;
 
     static SpreadReport parse(String text) throws IOException {
-        String[] lines = text.split("\n", LINES + 2);
+        String[] lines = text.split("\n", LINES + 1);
         if (lines.length < LINES) {
             throw new IOException("its report is incomplete");
         }
         try {
             return new SpreadReport(lines[0], Long.parseLong(lines[1]), Boolean.parseBoolean(lines[2]), Boolean.parseBoolean(lines[3]),
                     Long.parseLong(lines[4]), Long.parseLong(lines[5]), lines[6].isEmpty() ? List.of() : List.of(lines[6].split(" ")),
-                    lines.length > LINES ? Long.parseLong(lines[LINES]) : 0);
+                    Long.parseLong(lines[7]));
         } catch (NumberFormatException malformed) {
             throw new IOException("its report is malformed", malformed);
         }

@@ -8,7 +8,7 @@ import java.util.List;
  * or a server without cluster mode, may get the address of a node that has ended. This class uses neither sockets nor time.
  *
  * <pre>
- * REPLCONF get node-id    the ID; or an error of Redis, Valkey and Granary 0.2.0, which do not know the option
+ * REPLCONF get node-id    the ID; or an error of Redis and Valkey, which do not know the option
  * CLUSTER MYID            only after such an error: the ID
  * </pre>
  *

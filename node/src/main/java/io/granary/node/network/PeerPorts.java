@@ -47,9 +47,9 @@ public final class PeerPorts {
     private static final List<String> DIRECTIVES = Stream.concat(
             Stream.of(Kind.values()).flatMap(kind -> Stream.of(kind.plain, kind.tls)), Stream.of(ANNOUNCED)).toList();
 
-    /** Each replication user may send the first request. The second one is for Granary up to 0.5.0, and the third for other servers. */
+    /** Each replication user may send the first request. The second one is for other servers. */
     private static final List<List<String>> REQUESTS = List.of(
-            List.of("REPLCONF", "get", "ports"), List.of("CLUSTER", "PORTS"),
+            List.of("REPLCONF", "get", "ports"),
             Stream.concat(Stream.of("CONFIG", "GET"), DIRECTIVES.stream()).toList());
 
     /** The purpose of a port, with its two directives. */

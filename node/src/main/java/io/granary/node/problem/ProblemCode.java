@@ -71,6 +71,8 @@ public enum ProblemCode {
             + "again; it lacks the writes since its folder was copied"),
     /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */
     BUS_SECRET("Give all nodes the same cluster-bus-secret"),
+    /** The node of the problem runs a release of Granary that is too old to share a cluster with this one. */
+    RELEASE_TOO_OLD("Run the same release on all nodes again, and then upgrade one release at a time"),
     /** The node of the problem does not answer on the bus. Its fact is {@code id}. */
     NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
     /** A named voter is no member any more, but still counts for the size of a majority. Its fact is {@code id}. */
@@ -142,7 +144,7 @@ public enum ProblemCode {
     /** Its facts are {@code source}, and {@code refusal}: 1 if the old server refuses writes after a take-over that has failed. */
     FOLLOWING_STALLED("Correct what the cause names. Otherwise repeat a take-over that cannot be undone, or end the following"),
     /** The node of the problem does not tell its standalone and Sentinel ports. */
-    SENTINEL_PORTS("Upgrade the other node, and allow masteruser the command CLUSTER PORTS"),
+    SENTINEL_PORTS("Correct masterauth, and allow masteruser the command REPLCONF"),
     SOURCE_FAILED("Start the database or service, or correct the definition of the source"),
 
     // ---- a pair of sites. The facts of each problem are "other", the address of the other site, and "epoch" ----

@@ -120,7 +120,6 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
             toldExpansionLimit = expansionLimit;
             words = Stream.concat(Stream.of(words), Stream.of("EXPANSION-LIMIT", Long.toString(expansionLimit))).toArray(String[]::new);
         }
-        // release 0.4.0 finds this pair only at the end
         long maxMemory = owner.maxMemory();
         if (maxMemory != toldMaxMemory) {
             toldMaxMemory = maxMemory;

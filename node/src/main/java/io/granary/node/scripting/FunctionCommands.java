@@ -211,10 +211,9 @@ public final class FunctionCommands {
         call.reply().bulk(library.name());
     }
 
-    /** Refuses a library that another node would get and could not load. */
+    /** Refuses a library that a replica would get and could not load. */
     private void requireLoadable(NodeCall call, FunctionLibrary library) {
         if (library.level() != FeatureLevel.REDIS) {
-            changes.require(call, library.level());
             call.require(library.level());
         }
     }

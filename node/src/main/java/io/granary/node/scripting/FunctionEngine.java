@@ -83,7 +83,7 @@ final class FunctionEngine {
         return all;
     }
 
-    /** Versions before 0.4.0 lack the names of Valkey, so they cannot load a library that reads one while it is loaded. */
+    /** Redis lacks the names of Valkey, so it cannot load a library that reads one while it is loaded. */
     private @Nullable Object readOfValkey(LuaTable names, Object name) {
         Object value = names.get(name);
         if (value != null && registration != null) {

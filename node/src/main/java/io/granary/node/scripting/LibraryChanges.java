@@ -1,7 +1,6 @@
 package io.granary.node.scripting;
 
 import io.granary.node.dispatch.NodeCall;
-import io.granary.slots.command.FeatureLevel;
 import java.util.Collection;
 
 /** Learns which libraries of functions clients change. The locks of all slots are held, so it must neither wait nor do I/O. */
@@ -19,11 +18,6 @@ public interface LibraryChanges {
             return false;
         }
     };
-
-    /** Refuses a client's library that needs a level, if another node would get it and lacks the level. */
-    default void require(NodeCall call, FeatureLevel level) {
-        // The replication log checks the replicas.
-    }
 
     /** A client has loaded or deleted these libraries. */
     void changed(NodeCall call, Collection<String> libraries);

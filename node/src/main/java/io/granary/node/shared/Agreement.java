@@ -55,7 +55,6 @@ public final class Agreement implements AutoCloseable {
     private final SharedNodes nodes;
     private final FunctionsForPrimary forPrimary;
     private final ClusterKeys keys;
-    private final OlderMembers older;
     private final Arrival arrival;
     private final Forming forming;
     private final NodeCondition condition;
@@ -82,11 +81,10 @@ public final class Agreement implements AutoCloseable {
         this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
                 || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), names, log);
         settings = new SharedSettings(sharing, configuration, this.users, names, condition::awaitsData, log);
-        older = new OlderMembers(sharing.file().isUpgraded(), cluster::viewIfPresent, cluster::olderMembers);
-        libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica, older);
+        libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
         scripting.onChange(libraries);
         keys = new ClusterKeys(sharing, users, configuration);
-        nodes = new SharedNodes(sharing, cluster, connector, keys, older, clock, log, this::wake, faults.threads());
+        nodes = new SharedNodes(sharing, cluster, connector, keys, clock, log, this::wake, faults.threads());
         following = new SharedFollowing(sharing, nodes);
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));
         view = cluster::view;
@@ -143,7 +141,7 @@ public final class Agreement implements AutoCloseable {
 
     /** The commands with which nodes exchange the document. */
     public List<Command<NodeCall>> commands() {
-        return new SharedCommands(sharing, keys, older, () -> view.get().myself().id(), nodes::lookAround, this::wake).table();
+        return new SharedCommands(sharing, keys, () -> view.get().myself().id(), nodes::lookAround, this::wake).table();
     }
 
     /** Looks for something to do, soon. From any thread. */
@@ -271,9 +269,6 @@ public final class Agreement implements AutoCloseable {
         String reason = null;
         try {
             sharing.state().store();
-            if (older.isUpgradeOver() && !keys.isOpen()) {
-                sharing.file().markUpgraded();
-            }
         } catch (IOException unsaved) {
             reason = DiskReason.of(unsaved);
         }

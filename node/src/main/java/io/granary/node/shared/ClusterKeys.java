@@ -7,7 +7,6 @@ import io.granary.node.acl.Users;
 import io.granary.node.config.BusSecrets;
 import io.granary.node.config.Configuration;
 import io.granary.node.network.Login;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -49,14 +48,9 @@ final class ClusterKeys {
             this(login.name(), PasswordHash.of(login.password()), login.password(), former);
         }
 
-        /**
-         * The secret of a {@link Seal}; null if this node lacks the password.
-         *
-         * @param old whether it is for the proof of {@link OlderMembers}
-         */
-        byte @Nullable [] secret(boolean old) {
-            return old ? hash.getBytes(StandardCharsets.US_ASCII)
-                    : password.isEmpty() ? null : Hmac.derivedKey(password, "granary-shared " + hash);
+        /** The secret of a {@link Seal}; null if this node lacks the password. */
+        byte @Nullable [] secret() {
+            return password.isEmpty() ? null : Hmac.derivedKey(password, "granary-shared " + hash);
         }
 
         /** Never shows the password or the hash. */

@@ -21,14 +21,12 @@ final class DocumentExchange {
     private final NodeConnection peer;
     private final NodeId id;
     private final ClusterKeys keys;
-    private final OlderMembers older;
 
     /** @param id the other node, as the bus names it */
-    DocumentExchange(NodeConnection peer, NodeId id, ClusterKeys keys, OlderMembers older) {
+    DocumentExchange(NodeConnection peer, NodeId id, ClusterKeys keys) {
         this.peer = peer;
         this.id = id;
         this.keys = keys;
-        this.older = older;
     }
 
     /** Merges the document of the other node with that of this node. Returns false if the other node only knows a former password. */
@@ -37,19 +35,15 @@ final class DocumentExchange {
             state.merge(parse(document.bytes()));
             return true;
         }
-        boolean old = older.isOlder(id);
-        if (old && !older.allowOldProof()) {
-            throw new IOException("it has a version before 0.4.0, whose proof of the password counts only during an upgrade; upgrade it");
-        }
         List<Key> known = keys.known();
         for (Key key : known) {
-            byte[] content = ask(key, old, NOTHING);
+            byte[] content = ask(key, NOTHING);
             if (content != null) {
                 SharedDocument theirs = parse(content);
                 if (!key.former()) {
                     state.merge(theirs);
                 }
-                bringPasswords(key, old, theirs, keys.passwords(state.document()));
+                bringPasswords(key, theirs, keys.passwords(state.document()));
                 return !key.former();
             }
         }
@@ -62,15 +56,15 @@ final class DocumentExchange {
      * Brings the other node the latest passwords if it has older ones. It cannot get them itself, because the other nodes do not accept its
      * passwords any more. It then gets everything else.
      */
-    private void bringPasswords(Key key, boolean old, SharedDocument theirs, SharedDocument passwords) throws IOException {
-        if (!theirs.merge(passwords).version().equals(theirs.version()) && ask(key, old, DocumentText.of(passwords)) == null) {
+    private void bringPasswords(Key key, SharedDocument theirs, SharedDocument passwords) throws IOException {
+        if (!theirs.merge(passwords).version().equals(theirs.version()) && ask(key, DocumentText.of(passwords)) == null) {
             throw new IOException("it has not accepted the new password");
         }
     }
 
     /** Sends a request and returns the content of its reply; null if one of the nodes does not know the password. */
-    private byte @Nullable [] ask(Key key, boolean old, byte[] content) throws IOException {
-        byte[] secret = key.secret(old);
+    private byte @Nullable [] ask(Key key, byte[] content) throws IOException {
+        byte[] secret = key.secret();
         if (secret == null) {
             return null;
         }

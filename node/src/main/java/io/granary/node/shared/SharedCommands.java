@@ -31,7 +31,6 @@ final class SharedCommands {
 
     private final Sharing sharing;
     private final ClusterKeys keys;
-    private final OlderMembers older;
     private final Supplier<NodeId> myself;
     private final Runnable lookAround;
     private final Runnable wake;
@@ -42,10 +41,9 @@ final class SharedCommands {
      * @param lookAround notes whether this node has just joined a cluster, before another node sees its document
      * @param wake called when there is something to apply
      */
-    SharedCommands(Sharing sharing, ClusterKeys keys, OlderMembers older, Supplier<NodeId> myself, Runnable lookAround, Runnable wake) {
+    SharedCommands(Sharing sharing, ClusterKeys keys, Supplier<NodeId> myself, Runnable lookAround, Runnable wake) {
         this.sharing = sharing;
         this.keys = keys;
-        this.older = older;
         this.myself = myself;
         this.lookAround = lookAround;
         this.wake = wake;
@@ -94,8 +92,7 @@ final class SharedCommands {
     }
 
     private List<byte[]> secrets(String user) {
-        List<Boolean> proofs = older.allowOldProof() ? List.of(false, true) : List.of(false);
-        return keys.accepted(user).stream().flatMap(key -> proofs.stream().map(key::secret)).filter(Objects::nonNull).toList();
+        return keys.accepted(user).stream().map(ClusterKeys.Key::secret).filter(Objects::nonNull).toList();
     }
 
     /** Adds the passwords of a request. An empty request asks for the document of this node. */

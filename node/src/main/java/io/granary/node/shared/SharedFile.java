@@ -22,8 +22,6 @@ final class SharedFile {
     private final Disk disk;
     private final Path file;
     private final Path changes;
-    /** Exists after the end of the upgrade: see {@link OlderMembers}. Older versions would refuse a further line in {@link #file}. */
-    private final Path upgraded;
 
     /**
      * What a file contains.
@@ -36,17 +34,6 @@ final class SharedFile {
         this.disk = disk;
         this.file = nodesFile.resolveSibling(nodesFile.getFileName() + ".shared").toAbsolutePath();
         this.changes = file.resolveSibling(file.getFileName() + ".changes");
-        this.upgraded = file.resolveSibling(file.getFileName() + ".upgraded");
-    }
-
-    boolean isUpgraded() {
-        return disk.exists(upgraded);
-    }
-
-    void markUpgraded() throws IOException {
-        if (!isUpgraded()) {
-            replace(upgraded, "", SharedDocument.EMPTY);
-        }
     }
 
     /** The content of the file. A node without the file has an empty document. */

@@ -6,8 +6,6 @@ import io.granary.node.scripting.LibraryChanges;
 import io.granary.node.scripting.LibraryUpdate;
 import io.granary.node.scripting.LibraryUpdate.Wanted;
 import io.granary.node.shared.SharedState.Change;
-import io.granary.slots.command.Errors;
-import io.granary.slots.command.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Comparator;
@@ -26,25 +24,16 @@ final class SharedLibraries implements LibraryChanges {
     private final Functions functions;
     private final LibraryUpdate update;
     private final BooleanSupplier replica;
-    private final OlderMembers older;
     /** The libraries whose latest change a client has made on this node, since its start. */
     private final Set<String> changedHere = ConcurrentHashMap.newKeySet();
     private String applied = "";
     private volatile boolean renewed;
 
-    SharedLibraries(Sharing sharing, Functions functions, LibraryUpdate update, BooleanSupplier replica, OlderMembers older) {
+    SharedLibraries(Sharing sharing, Functions functions, LibraryUpdate update, BooleanSupplier replica) {
         this.sharing = sharing;
         this.functions = functions;
         this.update = update;
         this.replica = replica;
-        this.older = older;
-    }
-
-    @Override
-    public void require(NodeCall call, FeatureLevel level) {
-        if (level.includes(FeatureLevel.V0_6_0) && sharing.records(call, SharedKind.LIBRARY) && older.isAnyOlder()) {
-            throw Errors.err("this library needs version 0.4.0 on all nodes of the cluster");
-        }
     }
 
     @Override

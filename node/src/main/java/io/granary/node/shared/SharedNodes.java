@@ -49,7 +49,6 @@ final class SharedNodes {
     private final Cluster cluster;
     private final NodeConnector connector;
     private final ClusterKeys keys;
-    private final OlderMembers older;
     private final Clock clock;
     private final NodeLog log;
     private final Runnable wake;
@@ -82,14 +81,12 @@ final class SharedNodes {
 
     /** @param wake called when there may be something to do */
     SharedNodes(
-            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, OlderMembers older,
-            Clock clock, NodeLog log, Runnable wake,
+            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, Clock clock, NodeLog log, Runnable wake,
             NodeThreads threads) {
         this.sharing = sharing;
         this.cluster = cluster;
         this.connector = connector;
         this.keys = keys;
-        this.older = older;
         this.clock = clock;
         this.log = log;
         this.wake = wake;
@@ -99,7 +96,6 @@ final class SharedNodes {
 
     /** On the bus thread. */
     private void heard(Map<NodeId, String> latest) {
-        older.check();
         if (!latest.equals(versions)) {
             versions = latest;
             if (latest.values().stream().anyMatch(version -> !version.isEmpty())) {
@@ -154,7 +150,7 @@ final class SharedNodes {
 
     private boolean isUnproven(NodeId node) {
         List<Key> doubtful = doubtfulKeys;
-        return !doubtful.isEmpty() && !older.isOlder(node) && !doubtful.equals(provenKeys.get(node));
+        return !doubtful.isEmpty() && !doubtful.equals(provenKeys.get(node));
     }
 
     private List<NodeView> others() {
@@ -178,11 +174,10 @@ final class SharedNodes {
 
     private void exchange(NodeView node) {
         String failure = null;
-        // an older node needs only the hash, so its answer proves no key
-        List<Key> tried = older.isOlder(node.id()) ? List.of() : doubtfulKeys;
+        List<Key> tried = doubtfulKeys;
         // with a password, the seal of the exchange names the node
         try (NodeConnection peer = connector.openStranger(node, keys.isOpen())) {
-            if (new DocumentExchange(peer, node.id(), keys, older).run(sharing.state())) {
+            if (new DocumentExchange(peer, node.id(), keys).run(sharing.state())) {
                 caughtUpWith.add(node.id());
                 ahead.remove(node.id());
                 provenKeys.put(node.id(), tried);

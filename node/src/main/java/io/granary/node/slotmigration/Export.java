@@ -70,11 +70,6 @@ final class Export implements Runnable {
     /** How long the hand-over waits for running MIGRATE commands while writes to the slots are paused. */
     private static final long TRANSFERS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /**
-     * How long a migration that was given up waits for the target's answer to BEGIN. Targets of earlier releases do not notice a connection
-     * that closes just before they answer, and would wait for the data until {@code repl-timeout}.
-     */
-    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the target may take to tell why it has closed the connection. */
     private static final int REASON_MS_MAX = 2000;
@@ -102,8 +97,6 @@ final class Export implements Runnable {
     private volatile @Nullable NodeConnection connection;
     private volatile @Nullable SlotExportQueue queue;
     private volatile @Nullable End givenUp;
-    /** When it was given up; only valid if it was. */
-    private volatile long givenUpNanos;
     private volatile boolean granted;
     /** Whether a thread runs this migration. Until then, it waits for earlier ones, and no thread notices its end. */
     private volatile boolean begun;
@@ -143,15 +136,12 @@ final class Export implements Runnable {
             if (granted || givenUp != null || job.state().isFinal()) {
                 return false;
             }
-            givenUpNanos = services.clock().nanos();
             givenUp = last;
         }
         if (!begun) {
             end(last);
         }
-        if (job.state() != JobState.READING_ESTABLISH_RESPONSE) {
-            disconnect();
-        }
+        disconnect();
         return true;
     }
 
@@ -165,14 +155,10 @@ final class Export implements Runnable {
     /** Checks whether the migration can still succeed. Called now and then. */
     void look() {
         long since = waitsSinceNanos;
-        if (granted || job.state().isFinal()) {
+        if (granted || givenUp != null || job.state().isFinal()) {
             return;
         }
-        if (givenUp != null) {
-            if (services.clock().nanos() - givenUpNanos > BEGIN_NANOS_MAX) {
-                disconnect();
-            }
-        } else if (!steps.owns(job.slots())) {
+        if (!steps.owns(job.slots())) {
             giveUp(JobState.FAILED, NOT_OWNED);
         } else if (since != 0 && services.clock().nanos() - since > settings.patienceNanos()) {
             giveUp(JobState.FAILED, "Timed out after too long with no interaction");
@@ -433,7 +419,7 @@ final class Export implements Runnable {
         }
     }
 
-    /** An older target stores the values uncompressed, and refuses the slots if they do not fit. */
+    /** A target with a Redis or Valkey replica stores the values uncompressed, and refuses the slots if they do not fit. */
     private void sendDictionaries(SlotExportQueue outflow) {
         Compression compression = services.keyspace().compression();
         sentDictionary = compression.dictionary(job.slots().next(0));

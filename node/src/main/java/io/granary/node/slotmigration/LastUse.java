@@ -15,7 +15,7 @@ import java.lang.foreign.MemorySegment;
  */
 record LastUse(EvictionPolicy policy, MemoryGroups groups, int decayMinutes, long nowMs) {
 
-    /** The uses of a {@link HitsClock} are above these bits of an idle time. Earlier releases drop them, as their clock has 24 bits. */
+    /** The uses of a {@link HitsClock} are above these bits of an idle time. */
     private static final int IDLE_BITS = 24;
 
     /** The option of RESTORE that has the unit of {@link #number}. */

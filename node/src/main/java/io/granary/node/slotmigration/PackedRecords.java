@@ -22,7 +22,7 @@ import java.nio.ByteOrder;
  * </pre>
  *
  * A further piece of a string has its position in place of the expiry, and the length of the whole string in place of the last use. So the
- * target allocates the string once. Version 0.2.0 sends -1 for both, and ignores them. Numbers are little-endian.
+ * target allocates the string once. Numbers are little-endian.
  */
 final class PackedRecords {
 

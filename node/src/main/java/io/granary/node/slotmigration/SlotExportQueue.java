@@ -96,9 +96,6 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      */
     private record Insertion(long after, long end) {}
 
-    /** A value in the form that nodes of all versions know. */
-    private final NativeBytes known = NativeBytes.shared();
-
     private int shownSlot = NO_SLOT;
     private boolean closed;
     private int shown;
@@ -198,15 +195,8 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         requireRoom();
         boolean string = store.type(record) == ValueType.STRING.code;
         byte part = string ? PackedRecords.BEGINNING : PackedRecords.part(store.kind(record));
-        known.clear();
-        if (!string && DataTypes.KINDS.of(ValueType.of(store.type(record)))
-                .writeKnownForm(store.memory(), store.valueOffset(record), length, known)) {
-            records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
-                    known.segment(), 0, (int) known.length());
-        } else {
-            records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
-                    store.memory(), store.valueOffset(record), length);
-        }
+        records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
+                store.memory(), store.valueOffset(record), length);
         notes(database, notes.isBlessed(record), notes.limitNumber(record), store.memory(), store.keyOffset(record),
                 store.keyLength(record));
         count();
@@ -328,22 +318,20 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      */
     private final class LargeValues implements LargeValueVisitor {
 
-        /** Whether the target and its replicas have the feature level of LOADPARTS. Then the target also knows all forms of values. */
-        private final boolean targetIsNew;
+        /** Whether the target and its replicas have the feature level of LOADPARTS. */
+        private final boolean loadsParts;
         private final Trees trees;
         private final PackedParts parts;
         private final NativeBytes empty = new NativeBytes();
-        private final WholeValue whole = new WholeValue();
 
         /** The value that is being sent; it is set whenever a leaf comes. */
         @SuppressWarnings("NullAway.Init")
         private CutNote value;
 
         private boolean asList;
-        private boolean asWhole;
 
-        LargeValues(boolean targetIsNew, Trees trees) {
-            this.targetIsNew = targetIsNew;
+        LargeValues(boolean loadsParts, Trees trees) {
+            this.loadsParts = loadsParts;
             this.trees = trees;
             parts = new PackedParts(DataTypes.KINDS, trees);
             new ListpackBuilder(empty).end();
@@ -361,8 +349,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
                 return;
             }
             parts.begin(next);
-            asList = targetIsNew && kind instanceof ByteKind bytes && bytes.isRepeatedWhole() && next.head().elements() > WHOLE_BYTES_MAX;
-            asWhole = !targetIsNew && kind.hasNewForm();
+            asList = loadsParts && kind instanceof ByteKind bytes && bytes.isRepeatedWhole() && next.head().elements() > WHOLE_BYTES_MAX;
             int use = lastUse.number(next.accessClock(), next.database(), next.memory(), next.keyOffset(), next.keyLength());
             send(kind(), value.expiryMs(), use, empty);
         }
@@ -372,12 +359,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             if (broken != null) {
                 return;
             }
-            NativeBytes part = parts.leaf(leaf);
-            if (asWhole) {
-                whole.take(part);
-            } else {
-                send(PackedRecords.CONTINUED, -1, -1, part);
-            }
+            send(PackedRecords.CONTINUED, -1, -1, parts.leaf(leaf));
         }
 
         @Override
@@ -441,9 +423,6 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         @Override
         public void ends() {
             ValueType type = ValueType.ofKind(value.kind());
-            if (asWhole && broken == null) {
-                whole.forEachPart(DataTypes.KINDS.of(type), part -> send(PackedRecords.CONTINUED, -1, -1, part));
-            }
             synchronized (SlotExportQueue.this) {
                 if (!isOver(value.expiryMs())) {
                     if (asList) {
@@ -467,7 +446,6 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         void close() {
             parts.close();
             empty.close();
-            whole.close();
         }
     }
 
@@ -557,7 +535,6 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
     private synchronized void closeBlocks() {
         closed = true;
-        known.close();
         free();
         largeValues.close();
     }

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SyncSlots {
 
-    /** The reply to BEGIN. The lowest feature level of the target and its replicas follows. Version 0.2.0 replies only OK. */
+    /** The reply to BEGIN. The lowest feature level of the target and its replicas follows. */
     static final String BEGUN = "OK LEVEL ";
 
     private static final CommandException CANCELLED = Errors.err("The migration was cancelled");

@@ -94,21 +94,6 @@ final class LostSourceTest {
         awaitEnd(target, id, "failed");
     }
 
-    /** A target of an earlier release does not notice a connection that closes just before it answers. */
-    @Simulated
-    @Tag("system")
-    void aCancelledExportTakesTheAnswerOfItsTarget() {
-        target.ask("CLIENT", "PAUSE", "60000", "WRITE");
-        String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", "2", "2").text();
-        await().until(() -> field(target, id, "state").equals("syncslots-reply"));
-        assertThat(source.ask("CLUSTER", "MIGRATION", "CANCEL", "ID", id).text()).isEqualTo("1");
-        target.ask("CLIENT", "UNPAUSE");
-        awaitEnd(source, id, "canceled");
-        awaitEnd(target, id, "failed");
-        // behind this text is how the connection has ended while this node received the data
-        assertThat(field(target, id, "last_error")).startsWith("Connection lost to source (");
-    }
-
     /** A target without an answer does not hold up the end. */
     @Simulated
     void anExportCanBeCancelledWhileItsTargetDoesNotAnswer() {

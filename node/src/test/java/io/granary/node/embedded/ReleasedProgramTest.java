@@ -88,6 +88,8 @@ final class ReleasedProgramTest {
                 program.findVirtual(ClusterPlan.class, "withVoters", methodType(ClusterPlan.class)),
                 program.findVirtual(ClusterPlan.class, "withWitness", methodType(ClusterPlan.class)),
                 program.findVirtual(node, "isInSync", methodType(boolean.class)),
+                program.findVirtual(node, "awaitsWriteQuorumOf", methodType(boolean.class, node)),
+                program.findVirtual(node, "awaitsReplicas", methodType(boolean.class)),
                 program.findVirtual(node, "pause", methodType(void.class)),
                 program.findVirtual(node, "resume", methodType(void.class)));
         assertThat(methods).filteredOn(MethodHandle::isVarargsCollector).hasSize(3);

@@ -11,6 +11,7 @@ import io.granary.node.shared.ClusterKeys.Key;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -101,11 +102,11 @@ class StrangersTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, withPassword(PASSWORD))) {
             EmbeddedNode node = cluster.node(0);
             Key real = new Key("default", hash, PASSWORD, false);
-            assertThat(exchange(node, real.secret(false))).isEmpty();
-            assertThat(exchange(node, real.secret(true))).startsWith("NOAUTH");
-            assertThat(exchange(node, new Key("default", hash, hash, false).secret(false))).startsWith("NOAUTH");
+            assertThat(exchange(node, real.secret())).isEmpty();
+            assertThat(exchange(node, hash.getBytes(StandardCharsets.US_ASCII))).startsWith("NOAUTH");
+            assertThat(exchange(node, new Key("default", hash, hash, false).secret())).startsWith("NOAUTH");
             on(node, PASSWORD, client -> client.aclSetUser("default", "resetpass", ">another"));
-            assertThat(exchange(node, real.secret(false))).as("masterauth alone, after it was revoked").startsWith("NOAUTH");
+            assertThat(exchange(node, real.secret())).as("masterauth alone, after it was revoked").startsWith("NOAUTH");
         }
     }
 

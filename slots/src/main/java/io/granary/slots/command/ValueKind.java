@@ -74,20 +74,12 @@ public interface ValueKind {
         throw new IllegalStateException("no element of a " + type().text() + " expires");
     }
 
-    /**
-     * Appends the value in some bytes to a buffer, in the form that nodes of all versions know. Returns false if the bytes have this form.
-     * A slot move to an older version collects a large value of such a type as a whole.
-     */
-    default boolean writeKnownForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
-        return false;
-    }
-
-    /** The opposite: appends a packed value from another node in the form that this version prefers. Returns false if the bytes have it. */
+    /** Appends a packed value from another node in its most compact form. Returns false if the bytes have this form. */
     default boolean writeNewForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
         return false;
     }
 
-    /** Whether these two methods may write anything. */
+    /** Whether {@link #writeNewForm} may write anything. */
     default boolean hasNewForm() {
         return false;
     }

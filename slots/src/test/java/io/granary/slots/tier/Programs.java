@@ -43,11 +43,6 @@ public final class Programs {
         return installed("released/target/dist");
     }
 
-    /** The distribution of version 0.3.0, for the rules that protect a cluster with such a node. Only soak has it. */
-    public static Path version03() {
-        return installed("released-0.3.0/target/dist");
-    }
-
     private static void requireLaterTier(String needed) {
         assertNotEquals(Tier.VERIFY, Tier.current(),
                 () -> "./mvnw verify needs only a JDK, so a test with " + needed + " needs the tag system");

@@ -15,7 +15,6 @@ public enum ErrorText {
     /** A command of Granary needs another one, which the configuration has removed. */
     NEEDS_REMOVED_COMMAND("which rename-command has removed"),
     WRONG_ARITY("wrong number of arguments"),
-    SYNTAX("^ERR syntax error$"),
     /** The server has no room for another client. It closes the connection after this error. */
     TOO_MANY_CLIENTS("^ERR max number of clients"),
     /** The reply to AUTH of a server that needs no password. */

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 final class Advice {
 
     /** The problems from which others follow, also on other nodes. */
-    static final Set<ProblemCode> ROOTS =
-            Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODE_LOGIN, NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
+    static final Set<ProblemCode> ROOTS = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, ProblemCode.RELEASE_TOO_OLD, NODE_LOGIN,
+            NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
 
     private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODES_FILE_FAILED, NODE_UNREACHABLE);
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The problems that INFO and CLUSTER INFO reveal of a node that does not answer PROBLEMS: Redis, Valkey, a release before 0.3, or a node
+ * The problems that INFO and CLUSTER INFO reveal of a node that does not answer PROBLEMS: Redis, Valkey, or a node
  * that denies the command to the user.
  */
 final class Guesses {

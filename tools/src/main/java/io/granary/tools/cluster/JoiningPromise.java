@@ -28,7 +28,7 @@ public final class JoiningPromise {
         if (promise.isLinearizable()) {
             if (NodePromise.of(newcomer).isEmpty()) {
                 throw new IOException(newcomer.address() + " runs " + newcomer.version()
-                        + ", which cannot keep the promise of this cluster; nothing was changed. Start it with Granary 0.3, or run "
+                        + ", which cannot keep the promise of this cluster; nothing was changed. Start it with Granary, or run "
                         + survey.command("promise", "off"));
             }
         } else if (arePrimariesLinearizable() && !isLinearizable(newcomer)) {

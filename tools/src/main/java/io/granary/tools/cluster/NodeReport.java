@@ -217,12 +217,12 @@ public record NodeReport(
         return !info.text("granary_version").isEmpty();
     }
 
-    /** {@code granary 0.2.0}, {@code redis 7.4.1}, {@code valkey 8.0.1}; empty if the node could not be asked. */
+    /** {@code granary 0.7.0}, {@code redis 7.4.1}, {@code valkey 8.0.1}; empty if the node could not be asked. */
     public String version() {
         return info.version();
     }
 
-    /** As {@link #version}, with the commit or the feature level of a node of Granary. */
+    /** As {@link #version}, with the commit of a node of Granary. */
     public String build() {
         return info.build();
     }

@@ -62,7 +62,7 @@ public final class PromiseSwitch {
      */
     public Survey turnOff() throws IOException {
         if (ClusterPromise.of(before).isEmpty()) {
-            throw new IOException("no node of this cluster knows cluster-promise, which came with Granary 0.3");
+            throw new IOException("no node of this cluster knows cluster-promise, which needs Granary");
         }
         return turn(Promise.OFF);
     }
@@ -78,7 +78,7 @@ public final class PromiseSwitch {
         }
         for (NodeReport node : before.reports()) {
             if (NodePromise.of(node).isEmpty()) {
-                return Optional.of(node.address() + " runs " + node.version() + ", and the promise needs Granary 0.3 on all nodes");
+                return Optional.of(node.address() + " runs " + node.version() + ", and the promise needs Granary on all nodes");
             }
             boolean hasCopy = before.replicasOf(node).stream()
                     .anyMatch(replica -> promise != Promise.ZONES || ClusterPromise.isInOtherZone(replica, node));

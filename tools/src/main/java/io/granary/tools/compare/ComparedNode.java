@@ -101,7 +101,7 @@ final class ComparedNode implements AutoCloseable {
             return new IOException(reason, failure);
         }
         if (reply.says(ErrorText.UNKNOWN_COMMAND)) {
-            return new Refusal("node " + node.address() + " lacks the command COMPARE. All compared nodes need Granary 0.4 or later");
+            return new Refusal("node " + node.address() + " lacks the command COMPARE. All compared nodes must run Granary");
         }
         if (reply.is("NOPERM")) {
             return new Refusal(reason + ". The user needs +compare and %R~*");

@@ -82,11 +82,6 @@ public final class Follower implements AutoCloseable {
         request.addAll(back.subList(2, back.size()));
         try (Links links = new Links(longTimeout)) {
             links.call(nodes.getFirst(), request.toArray());
-        } catch (ErrorReply refusal) {
-            throw refusal.says(ErrorText.SYNTAX)
-                    ? new IOException("node " + nodes.getFirst()
-                            + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
-                    : refusal;
         }
     }
 
@@ -95,7 +90,7 @@ public final class Follower implements AutoCloseable {
         call(nodes.getFirst(), "CLUSTER", "FOLLOW", "OPEN");
     }
 
-    /** Whether this site finds that the other one answers at this moment. A node of 0.3.0 cannot find that out. */
+    /** Whether this site finds that the other one answers at this moment. */
     public boolean reachesOtherSite(Access longTimeout) throws IOException {
         try (Links links = new Links(longTimeout)) {
             return links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "PROBE") instanceof Frame.IntegerFrame(long answers) && answers > 0;
@@ -131,7 +126,7 @@ public final class Follower implements AutoCloseable {
         }
     }
 
-    /** Asks a node what a take-over from these primaries would find. Nodes of the last release cannot tell. */
+    /** Asks a node what a take-over from these primaries would find. */
     public Findings check(Order order, List<Address> primaries, Access longTimeout) throws IOException {
         List<JsonNode> replies = new ArrayList<>();
         try (Links links = new Links(longTimeout)) {
@@ -231,10 +226,6 @@ public final class Follower implements AutoCloseable {
         try (Links links = new Links(longTimeout)) {
             return JSON.readTree(links.call(nodes.getFirst(), request).text());
         } catch (ErrorReply refusal) {
-            // a node of 0.1 does not know STOPPED, and takes over without it
-            if (writersStopped && refusal.says(ErrorText.SYNTAX)) {
-                return takeOver(false, longTimeout);
-            }
             throw refusal;
         } catch (IOException failure) {
             if (Deadline.inSeconds(FAILOVER_SECONDS).await(() -> !state().isActive()) && state().phase().equals("ended")) {

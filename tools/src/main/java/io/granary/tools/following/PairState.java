@@ -52,7 +52,7 @@ public record PairState(
         return document.path("otherHeld").asBoolean();
     }
 
-    /** The settings that applications have at the active site, and would miss at the other one. Nodes of 0.3.0 tell none. */
+    /** The settings that applications have at the active site, and would miss at the other one. */
     public List<String> standbyLacks() {
         List<String> lacks = new ArrayList<>();
         document.path("standbyLacks").forEach(lack -> lacks.add(lack.asText()));

@@ -18,6 +18,7 @@ import io.granary.tools.following.PairLogin;
 import io.granary.tools.following.PairState;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
+import io.granary.tools.upgrade.VersionCheck;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -86,6 +87,7 @@ final class NewStandby {
 
     private static void requireReady(Side side) throws IOException {
         new Seeds(List.of(side.address()), false).requireCluster(side.survey());
+        VersionCheck.requireSupported(side.survey());
         if (!side.survey().down().isEmpty()) {
             throw new ClusterUnhealthy("node " + side.survey().down().getFirst().address()
                     + " does not answer. A pair needs all nodes of both sites");

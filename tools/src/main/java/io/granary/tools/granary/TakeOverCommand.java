@@ -121,7 +121,6 @@ final class TakeOverCommand implements Callable<Integer> {
     private void tell(String source, JsonNode result) {
         Screen screen = options.screen();
         boolean refusesWrites = result.path("sourceRefusesWrites").asBoolean(!writersStopped);
-        boolean olderNode = !result.isMissingNode() && !result.has("gaps");
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
         facts.put("source", source);
@@ -130,7 +129,7 @@ final class TakeOverCommand implements Callable<Integer> {
         screen.say(screen.good("The cluster has taken over from " + source) + (result.isMissingNode() ? ""
                 : String.format(Locale.ROOT, ": writes waited %.2f s", result.path("waitedMs").asLong() / 1000.0)));
         screen.say("Give your applications the address of the cluster now."
-                + (refusesWrites && !olderNode ? " The old server refuses writes, and keeps its data." : ""));
+                + (refusesWrites ? " The old server refuses writes, and keeps its data." : ""));
         for (JsonNode each : result.path("commandsToGoBack")) {
             screen.say("  to let " + each.path("source").asText() + " accept writes again: " + each.path("command").asText()
                     + (each.path("saved").asBoolean() ? ", then CONFIG REWRITE" : ""));
@@ -141,10 +140,7 @@ final class TakeOverCommand implements Callable<Integer> {
         if (!refusesWrites) {
             screen.warn("granary: the old server may accept writes, and the cluster does not get them. Shut it down soon.");
         }
-        if (olderNode) {
-            screen.warn("granary: a node of an older release has led the take-over. It has not proven that the old server refuses writes, "
-                    + "has not saved the refusal, and has left the old replicas and clients as they are. Shut the old servers down soon.");
-        } else if (result.isMissingNode()) {
+        if (result.isMissingNode()) {
             screen.warn("granary: the node that led the take-over has failed. Run CLIENT KILL TYPE normal, CLIENT KILL TYPE pubsub and "
                     + "CONFIG REWRITE at the old servers, so that no client stays there.");
         }

@@ -5,9 +5,9 @@ import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Failover;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
-import io.granary.tools.upgrade.CompressionDowngrade;
 import io.granary.tools.upgrade.RestartCommand;
 import io.granary.tools.upgrade.RollingUpgrade;
+import io.granary.tools.upgrade.VersionCheck;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -63,8 +63,7 @@ final class UpgradeCommand implements Callable<Integer> {
     private boolean sameVersion;
 
     @Option(names = "--to-version", paramLabel = "VERSION",
-            description = "the installed version, such as 0.5.0. Use it for every downgrade. A cluster with compression requires this "
-                    + "option")
+            description = "the installed version, such as 0.6.0. Use it for every downgrade")
     private @Nullable String version;
 
     @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")
@@ -86,10 +85,10 @@ final class UpgradeCommand implements Callable<Integer> {
         RestartCommand command = way.restart();
         Usage.require(options.spec(), command.namesTheNode(), "the command must contain {node}, {host} or {port}: it restarts one node");
         Usage.require(options.spec(), version == null || version.matches("\\d+\\.\\d+\\.\\d+"),
-                "--to-version needs a version such as 0.5.0");
+                "--to-version needs a version such as 0.6.0");
         Survey survey = options.cluster(node).members();
         requireOneCommandEach(survey, command);
-        CompressionDowngrade.requireSafe(survey, version);
+        VersionCheck.requireRestartable(survey, version);
         List<Address> seeds = survey.reports().stream().map(NodeReport::address).filter(address -> address.port() != 0).toList();
         Instant begun = since != null ? since : RollingUpgrade.beginning(survey);
         touched = since != null;
@@ -99,9 +98,6 @@ final class UpgradeCommand implements Callable<Integer> {
         if (dryRun) {
             show(upgrade.remaining(survey), command);
             return ExitCode.OK;
-        }
-        if (version != null) {
-            CompressionDowngrade.rewriteFiles(upgrade.remaining(survey), version, options.access(), timeoutMs);
         }
         tell(run(upgrade, begun));
         return ExitCode.OK;

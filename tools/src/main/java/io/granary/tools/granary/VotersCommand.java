@@ -36,7 +36,7 @@ final class VotersCommand implements Callable<Integer> {
     @Option(names = "--set", paramLabel = "NODES", description = "a comma-separated list of voters, by ID or address")
     private @Nullable String names;
 
-    @Option(names = "--owners", description = "let the primaries with slots vote again, as Redis, Valkey and Granary 0.4.0 require")
+    @Option(names = "--owners", description = "let the primaries with slots vote again, as Redis and Valkey require")
     private boolean owners;
 
     @Option(names = "--force",

@@ -7,7 +7,7 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Stability;
 import io.granary.tools.cluster.Survey;
-import io.granary.tools.upgrade.CompressionDowngrade;
+import io.granary.tools.upgrade.VersionCheck;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -33,7 +33,7 @@ public final class Rollout {
     private final long timeoutMs;
     private final Consumer<String> progress;
     private final Set<String> restarted = new LinkedHashSet<>();
-    private boolean downgradePrepared;
+    private boolean versionsChecked;
 
     /** @param timeoutMs limits the wait for each pod */
     public Rollout(KubernetesApi api, String name, int port, Access access, long timeoutMs, Consumer<String> progress) {
@@ -87,8 +87,8 @@ public final class Rollout {
         List<Pod> pods = set.pods();
         List<Pod> unready = pods.stream().filter(pod -> !pod.ready()).toList();
         PodNodes nodes = new PodNodes(pods, port, access);
-        if (!downgradePrepared && set.version().filter(CompressionDowngrade::lacksCompression).isPresent()) {
-            prepareDowngrade(pods, set.version().orElseThrow());
+        if (!versionsChecked) {
+            checkVersions(set);
         }
         for (Pod pod : unready) {
             // the update may be what repairs this pod
@@ -114,12 +114,11 @@ public final class Rollout {
                 .orElseThrow());
     }
 
-    private void prepareDowngrade(List<Pod> pods, String version) throws IOException {
-        Survey outdated = Survey.withServers(pods.stream().filter(pod -> pod.outdated() && !pod.ip().isEmpty())
+    private void checkVersions(StatefulSet set) throws IOException {
+        Survey outdated = Survey.withServers(set.pods().stream().filter(pod -> pod.outdated() && !pod.ip().isEmpty())
                 .map(pod -> new Address(pod.ip(), port)).toList(), access);
-        CompressionDowngrade.requireSafe(outdated, version);
-        CompressionDowngrade.rewriteFiles(outdated.answering(), version, access, timeoutMs);
-        downgradePrepared = true;
+        VersionCheck.requireRestartable(outdated, set.version().orElse(null));
+        versionsChecked = true;
     }
 
     private static Optional<String> instability(List<Pod> pods, PodNodes nodes) {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 record StatefulSet(int replicas, boolean observed, JsonNode annotations, List<Pod> pods, String image) {
 
-    private static final Pattern VERSION_TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
+    private static final Pattern VERSION_TAG = Pattern.compile("granary[^/:]*:v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
 
     static StatefulSet of(JsonNode set, JsonNode podList) {
         // the selector may also match the pods of Jobs
@@ -26,7 +26,7 @@ record StatefulSet(int replicas, boolean observed, JsonNode annotations, List<Po
                 set.at("/metadata/annotations"), pods, set.at("/spec/template/spec/containers/0/image").asText());
     }
 
-    /** The version that new pods will run, if the tag of their image names one. */
+    /** The version that new pods will run, if their image is named after Granary, and its tag is a version. */
     Optional<String> version() {
         return VERSION_TAG.matcher(image).results().map(tag -> tag.group(1)).findFirst();
     }

@@ -58,7 +58,7 @@ final class RestartRules {
             if (refused.is("NOPERM")) {
                 throw new IOException(node.address() + " does not tell whether it keeps deleted keys: " + refused.getMessage(), refused);
             }
-            // older releases do not know the command
+            // Redis and Valkey do not know the command
             return 0;
         }
     }

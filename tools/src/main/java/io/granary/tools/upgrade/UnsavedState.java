@@ -45,7 +45,7 @@ record UnsavedState(String settings, String users) {
     }
 
     /**
-     * Nodes of version 0.1.0 and other servers do not tell what is unsaved. Their statistics show changes that were never saved, but not
+     * Redis and Valkey do not tell what is unsaved. Their statistics show changes that were never saved, but not
      * whether a change came after the last save.
      */
     private static UnsavedState guessed(NodeReport node, boolean hasAclFile, Links links) throws IOException {

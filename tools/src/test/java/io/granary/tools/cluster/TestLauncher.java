@@ -37,11 +37,6 @@ public final class TestLauncher {
         return write(folder.resolve("released-server"), scriptFor(Programs.lastRelease().toString()));
     }
 
-    /** Writes a script that starts nodes of version 0.3.0. Only soak has them. */
-    public static Path ofVersion03(Path folder) throws IOException {
-        return write(folder.resolve("older-server"), scriptFor(Programs.version03().toString()));
-    }
-
     private static String scriptFor(String distribution) {
         return """
                 #!/bin/sh

@@ -8,8 +8,6 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Programs;
-import io.granary.tools.client.Access;
-import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
@@ -22,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The two sites of a pair may run different versions, if both know pairs. */
+/** The two sites of a pair may run different versions. */
 @Tag("system")
 @ExtendWith(GenerousWaits.class)
 class PairWithLastReleaseTest {
@@ -67,30 +65,7 @@ class PairWithLastReleaseTest {
         }
     }
 
-    @Test
-    @Tag("soak")
-    void aStandbyOfVersion03IsNotComparedAndIgnoresMarks() throws IOException {
-        TrialNode older = node(TestLauncher.ofVersion03(folder), "older");
-        TrialNode present = node(TestLauncher.writeTo(folder), "present");
-        List<TrialNode> both = List.of(older, present);
-        try {
-            start(both);
-            Run.expecting(0, "follow", present.address().toString(), older.address().toString(), "--standby");
-            assertThat(Run.expecting(1, "compare", present.address().toString(), older.address().toString()).err())
-                    .contains("node " + older.address() + " lacks the command COMPARE", "Granary 0.4");
-            // a comparison of the active site with its replicas sends such a mark to the standby
-            try (Connection connection = Connection.open(present.address(), new Access(null, null, 60_000))) {
-                connection.call("COMPARE", "EXPECT", 1, 1000, 0, "count");
-                connection.call("COMPARE", "MARK");
-            }
-            assertThat(present.ask("INCR", "count")).isEqualTo("1");
-            await().ignoreExceptionsInstanceOf(IOException.class).until(() -> older.ask("GET", "count").equals("1"));
-        } finally {
-            both.forEach(TrialNode::kill);
-        }
-    }
-
-    /** Like Granary before 0.3.0, Redis knows no site epoch. So it would accept writes after a take-over. */
+    /** Redis knows no site epoch. So it would accept writes after a take-over. */
     @Test
     void aServerThatKnowsNoPairsBecomesNoSite() throws IOException {
         TrialNode redis = new TrialNode(new Program("Redis", List.of(Programs.find("redis-server").toString())), NodePorts.next(),

@@ -243,7 +243,6 @@ class TakeOverTest {
             Run run = Run.expecting(0, "take-over", node.address().toString(), "--writers-stopped");
 
             assertThat(run.out()).contains("The old server refuses writes");
-            assertThat(run.err()).doesNotContain("older release");
             assertThat(node.ask("SET", "key", "value")).isEqualTo("OK");
         } finally {
             node.kill();

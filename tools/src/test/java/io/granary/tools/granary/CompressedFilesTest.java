@@ -165,7 +165,7 @@ class CompressedFilesTest {
             assertThat(memory(client, "compression_saved_bytes")).isPositive();
             client.ask("SAVE");
             for (Path program : List.of(Programs.installed("redis-server/bin/redis-server"),
-                    Programs.installed("valkey-server/bin/valkey-server"), TestLauncher.ofLastRelease(folder))) {
+                    Programs.installed("valkey-server/bin/valkey-server"))) {
                 Path log = Files.createTempFile(folder, "server", ".log");
                 try (RedisServer other = RedisServer.run(program.toString(), "--dir", folder.toString(), "--logfile", log.toString())) {
                     assertThat(digest(other.connection())).as("%s", program).isEqualTo(digest(client));
@@ -215,38 +215,6 @@ class CompressedFilesTest {
 
             assertThat(client.cli("DUMP", "stream")).isEqualTo(payload);
         }
-    }
-
-    @Test
-    @Tag("system")
-    void aDowngradeIsRefusedUntilCompressionHasEndedAndThenFindsNoDictionaryInTheFiles() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--appendonly", "yes", "--dir", folder.toString());
-                Connection client = Connection.to(cluster.node(0).port())) {
-            String any = cluster.node(0).address();
-            client.configure("compression", "yes");
-            await().ignoreExceptions().until(() -> appendedText().contains("COMPRESSION"));
-            assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--same-version").err())
-                    .contains("Name the installed version with --to-version");
-            assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.5.0").err())
-                    .contains("CONFIG SET compression no");
-            Run.expecting(0, "upgrade", any, "--run", ": {node}", "--to-version", "0.10.0", "--dry-run");
-
-            client.configure("compression", "no");
-            await().until(() -> memory(client, "compression_slots") == 0);
-            assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.5.0", "--ignore-unsaved").err())
-                    .contains("no replica can take over");
-            await().ignoreExceptions().until(() -> !appendedText().contains("COMPRESSION"));
-        }
-    }
-
-    private String appendedText() throws IOException {
-        StringBuilder text = new StringBuilder();
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".incr.aof")).toList()) {
-                text.append(Files.readString(file, StandardCharsets.ISO_8859_1));
-            }
-        }
-        return text.toString();
     }
 
     @Test

@@ -120,13 +120,10 @@ class RolloutTest {
     }
 
     @Test
-    void noPodIsDowngradedWhileCompressionIsOn() throws IOException {
+    void noPodIsDowngradedBelowTheVersionFloor() throws IOException {
         addPod(true, true);
-        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
-            node.call("CONFIG", "SET", "compression", "yes");
-        }
         image = "registry:5000/granary:0.5.0@sha256:abc";
-        assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("CONFIG SET compression no");
+        assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("Downgrade to 0.6.0 first");
         image = "registry:5000/granary:0.10.0";
         assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
     }

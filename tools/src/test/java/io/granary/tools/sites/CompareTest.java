@@ -269,7 +269,7 @@ class CompareTest extends TwoSites {
     void whatCannotBeComparedIsNeverEqual() {
         start(new Shape(1, 1), List.of(), new Shape(1, 1), List.of("--rename-command", "COMPARE", ""));
         eu.ask("SET", "key", 1);
-        assertThat(compare(1, us.address()).err()).contains("lacks the command COMPARE", "Granary 0.4");
+        assertThat(compare(1, us.address()).err()).contains("lacks the command COMPARE", "must run Granary");
         assertThat(compare(1, eu.address(), us.address()).err()).contains("not the two sites of a pair");
         assertThat(compare(1, eu.address(), eu.servers().getLast().address()).err()).contains("the same cluster");
 

@@ -82,6 +82,8 @@ class UpgradeVerbTest extends ClusterStories {
         assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--timeout", "2").err())
                 .contains("has not restarted: its process is the same as before");
         assertThat(Run.expecting(2, "upgrade", any, "--run", "restart {host}").err()).contains("several nodes have the same command");
+        assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--to-version", "0.5.0").err())
+                .contains("cannot share a cluster with 0.5.0. Downgrade to 0.6.0 first");
     }
 
     @Test
@@ -136,7 +138,6 @@ class UpgradeVerbTest extends ClusterStories {
         }
     }
 
-    /** Versions of Granary before 0.3.0 lack the same flag on the bus and the same fields in INFO. */
     @Test
     @Order(5)
     void thePromiseKeepsRedisOut() throws IOException {

@@ -18,8 +18,6 @@ package io.granary.modules.json.document;
  * E0..FF     the integer -32 to -1
  * </pre>
  *
- * <p>Other nodes may have an older version, which does not know the form 9A. They get the usual form ({@link ValueCopy}).
- *
  * <p>Most doubles in documents have a short decimal text. The form of a decimal keeps exactly its digits, so it is shorter than a
  * double, and it is written as text without arithmetic. A string is UTF-8. A container may have the long header although the
  * short one would do: it has grown in the meantime.

@@ -3,7 +3,7 @@ package io.granary.modules.json.document;
 import io.granary.slots.packed.NativeBytes;
 
 /**
- * Copies documents, and gives arrays of numbers another form: the usual one, which all nodes know and commands can change, or a short one.
+ * Copies documents, and gives arrays of numbers another form: the usual one, which commands can change, or a short one.
  */
 public final class ValueCopy {
 

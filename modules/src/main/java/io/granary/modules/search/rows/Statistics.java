@@ -15,7 +15,7 @@ final class Statistics implements Reducer {
     private final boolean merges;
     private final Function<Statistics, Value> result;
 
-    /** Only for nodes up to 0.4.0, whose AVG divides by the number of all rows. */
+    /** No result depends on it, but it is the first of the seven {@link #figures} that other nodes expect. */
     private long rows;
     private long numbers;
     private double sum;

@@ -79,7 +79,7 @@ final class SlotStates {
     @Nullable String refusalToCompress() {
         Optional<String> older = services.readers().lacking(CompressionEntry.LEVEL);
         return older.isEmpty() ? Zstd.unavailable()
-                : "the replica, standby or backup " + older.get() + " cannot compress values. Upgrade it to Granary 0.6.0 first";
+                : "the replica, standby or backup " + older.get() + " cannot compress values. Replace it with Granary first";
     }
 
     /** Why the data cannot grow by so many bytes, or null. */

@@ -49,7 +49,7 @@ import java.util.stream.IntStream;
  * {@code copy} is the number of the copy of this slot. The <i>position</i> says where in the copy a step stands: it only grows.
  * {@code previous} is the position of the step before in the same slot, 0 for the first one. The owner answers with {@code :n}, the number
  * of steps and CLEARs that it and its replicas have done. At the first problem it answers with a {@link StepRefusal}, and takes nothing
- * more. KEEP, NAMES and SHRINK exist since 0.4.0. From a KEEP to the end of its CLEAR, the owner repeats its last number as a sign of life.
+ * more. From a KEEP to the end of its CLEAR, the owner repeats its last number as a sign of life.
  */
 public final class FollowedCommand {
 

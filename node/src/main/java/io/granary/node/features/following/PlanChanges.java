@@ -277,7 +277,7 @@ public final class PlanChanges {
             return null;
         } catch (NodeConnection.Refusal refusal) {
             return refusal.text().startsWith("ERR unknown subcommand")
-                    ? "ERR Node " + name + " has an older version, which cannot follow a server. Upgrade all nodes first"
+                    ? "ERR Node " + name + " does not run Granary, so it cannot follow a server"
                     : refusal.text();
         } catch (IOException unreachable) {
             return "ERR Node " + name + " cannot be reached (" + unreachable.getMessage()

@@ -11,12 +11,10 @@ import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The indexes over all slots, as clients create, change and drop them. The reply comes when the other nodes know of the change. */
@@ -30,13 +28,10 @@ final class Definitions {
 
     private final SharedIndexes shared;
     private final Keyspace keyspace;
-    private final BooleanSupplier upgraded;
 
-    /** @param upgraded whether all nodes have version 0.4.0 or a later one */
-    Definitions(SharedIndexes shared, Keyspace keyspace, BooleanSupplier upgraded) {
+    Definitions(SharedIndexes shared, Keyspace keyspace) {
         this.shared = shared;
         this.keyspace = keyspace;
-        this.upgraded = upgraded;
     }
 
     /** Whether FT.CREATE makes an index for the keys of one slot. If it has a mistake, every node can report it. */
@@ -120,9 +115,6 @@ final class Definitions {
 
     /** Checks a definition in full: an index of it can be made. */
     private void requireUsable(Definition definition) {
-        if (definition.level().includes(FeatureLevel.V0_6_0) && !upgraded.getAsBoolean()) {
-            throw new CommandException("ERR this index needs version 0.4.0 on all nodes of the cluster");
-        }
         StripeLock lock = keyspace.lock(0);
         lock.lock();
         try {

@@ -6,7 +6,6 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeId;
 import io.granary.modules.search.MergedAggregations;
 import io.granary.modules.search.ShardOptions;
 import io.granary.node.client.BlockedClient;
@@ -31,7 +30,6 @@ import io.granary.slots.command.SearchSettings;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -58,13 +56,12 @@ public final class SearchService implements NodeFeature {
      * Creates the service.
      *
      * @param deleting makes what deletes keys
-     * @param older for each node that this one has heard, whether it has a version before 0.4.0
      */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
             BooleanSupplier linked, NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator,
             Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults,
-            LinkFile links, Supplier<SearchSettings> settings, Supplier<Map<NodeId, Boolean>> older) {
+            LinkFile links, Supplier<SearchSettings> settings) {
         this.definitions = definitions;
         this.deleting = deleting;
         this.reads = reads;
@@ -72,8 +69,7 @@ public final class SearchService implements NodeFeature {
         local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links, settings);
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()), settings);
-        BooleanSupplier upgraded = () -> isUpgraded(Objects.requireNonNull(view.get()), older.get());
-        Definitions changes = new Definitions(definitions, keyspace, upgraded);
+        Definitions changes = new Definitions(definitions, keyspace);
         Shards shards = new Shards(view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
             synchronized (this) {
@@ -83,14 +79,8 @@ public final class SearchService implements NodeFeature {
         cursors = new ClusterCursors(changes, aggregations, view, shards, replies, generators, clock);
         search = new ClusterSearch(
                 changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators,
-                new ShardOptions(settings, upgraded));
+                new ShardOptions(settings));
         forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock, faults.threads());
-    }
-
-    /** After a restart, a search may ask an owner of slots whose version is not known yet. It counts as an older one. */
-    private static boolean isUpgraded(ClusterView view, Map<NodeId, Boolean> older) {
-        return view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()))
-                .noneMatch(node -> older.getOrDefault(node.id(), !view.ownedBy(node).isEmpty()));
     }
 
     /** Begins to index the keys of this node. */

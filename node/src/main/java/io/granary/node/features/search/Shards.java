@@ -40,15 +40,15 @@ final class Shards {
 
     private static final long RETRY_MS = 20;
     private static final long POLL_MS = 50;
-    /** The beginning of the error of a node whose version cannot search. */
-    private static final String OLD = "ERR unknown subcommand";
+    /** The beginning of the error of Redis and Valkey, which cannot answer a shard's request. */
+    private static final String FOREIGN = "ERR unknown subcommand";
     /**
      * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index,
-     * cannot confirm what they have read, or are of an older version.
+     * cannot confirm what they have read, or do not run Granary.
      */
-    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", "TRYAGAIN", OLD);
-    /** After so many tries, no replica has answered for a node of an older version. */
-    private static final int OLD_ROUNDS = 5;
+    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", "TRYAGAIN", FOREIGN);
+    /** After so many tries, no replica has answered for a node that does not run Granary. */
+    private static final int FOREIGN_ROUNDS = 5;
 
     private static final String UNSERVED = "CLUSTERDOWN Hash slot not served";
 
@@ -122,9 +122,9 @@ final class Shards {
                         throw new CommandException(error.text());
                     }
                     question.failed(error.text());
-                    if (round > OLD_ROUNDS && error.text().startsWith(OLD)) {
+                    if (round > FOREIGN_ROUNDS && error.text().startsWith(FOREIGN)) {
                         throw new CommandException(
-                                UNSERVED + ": a node of an older version, which cannot search, owns some of the slots " + missing);
+                                UNSERVED + ": a node that does not run Granary owns some of the slots " + missing);
                     }
                 } else if (!part.covered.isEmpty()) {
                     found.add(part.found);

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.snapshot.RdbForm;
+import io.granary.node.system.VersionFloor;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.packed.ListpackDialect;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ final class ReplicaCapabilities {
     private volatile boolean ofValkey9;
     private volatile @Nullable ListpackDialect dialect = ListpackDialect.PADDED;
     private volatile FeatureLevel level = FeatureLevel.REDIS;
+    private @Nullable String versionRefusal;
     private volatile int databases = 1;
     private volatile long maxMemory;
     private volatile long expansionLimit;
@@ -88,7 +90,9 @@ final class ReplicaCapabilities {
             dialect = null;
         }
         if (name.matches(LEVEL + "[0-9]{1,4}")) {
-            level = FeatureLevel.of(Integer.parseInt(name.substring(LEVEL.length())));
+            int number = Integer.parseInt(name.substring(LEVEL.length()));
+            level = FeatureLevel.of(number);
+            versionRefusal = VersionFloor.refusalOfLevel(number).orElse(null);
         }
         if (name.matches(DATABASES + "[0-9]{1,9}")) {
             databases = Integer.parseInt(name.substring(DATABASES.length()));
@@ -191,9 +195,14 @@ final class ReplicaCapabilities {
         return hidesImports;
     }
 
-    /** The commands and value formats that the replica knows: {@code capa level:1}. Only Granary announces a feature level. */
+    /** The commands and value formats that the replica knows: {@code capa level:21}. Only Granary announces a feature level. */
     FeatureLevel level() {
         return level;
+    }
+
+    /** Why the replica is below the {@link VersionFloor}; null if it is not. */
+    @Nullable String versionRefusal() {
+        return versionRefusal;
     }
 
     /** Whether the replica wants only a snapshot, without the log that follows: {@code rdb-only}. */

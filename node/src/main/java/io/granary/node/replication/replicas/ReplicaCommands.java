@@ -113,6 +113,9 @@ public final class ReplicaCommands {
         }
         ReplicaCapabilities terms = admitted(session);
         boolean backup = terms.snapshotOnly() || terms.backup();
+        if (!backup && terms.versionRefusal() != null) {
+            throw new CommandException("NOMASTERLINK The replica " + terms.versionRefusal());
+        }
         FeatureLevel level = backup ? FeatureLevel.LATEST : terms.level();
         replicas.levels().requireKnown(level);
         replicas.levels().requireCompression(terms);

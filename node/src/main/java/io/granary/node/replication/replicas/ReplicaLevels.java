@@ -93,8 +93,8 @@ final class ReplicaLevels {
     /** Refuses a replica, standby or continuous backup that would neither understand the dictionaries nor have room for the data. */
     void requireCompression(ReplicaCapabilities terms) {
         if (keyspace.compression().isOn() && !terms.snapshotOnly() && !terms.level().includes(FeatureLevel.V0_6_0)) {
-            throw new CommandException("NOMASTERLINK This master compresses its values, which needs Granary 0.6 or later. "
-                    + "Upgrade the replica, or run CONFIG SET compression no at the master");
+            throw new CommandException("NOMASTERLINK This master compresses its values, which only Granary can replicate. "
+                    + "Replace the replica, or run CONFIG SET compression no at the master");
         }
     }
 

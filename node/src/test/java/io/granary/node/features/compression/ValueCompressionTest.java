@@ -244,7 +244,7 @@ class ValueCompressionTest {
         try (TestNode node = TestNode.start(); Connection client = node.connect(); Connection older = node.connect()) {
             older.request("PSYNC", "?", "-1");
             eventually(() -> assertThat(client.cli("INFO", "replication")).contains("connected_slaves:1"));
-            assertThat(client.cli("CONFIG", "SET", "compression", "yes")).contains("cannot compress values. Upgrade it");
+            assertThat(client.cli("CONFIG", "SET", "compression", "yes")).contains("cannot compress values. Replace it");
             assertThat(figure(client, "enabled")).isZero();
         }
     }

@@ -309,15 +309,15 @@ class SentinelPortTest {
     }
 
     @Simulated
-    void nodesLearnTheirPortsWithAnyOfThreeCommands() {
+    void nodesLearnTheirPortsWithEitherOfTwoCommands() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(4)) {
             Map<EmbeddedNode, Integer> standalone = new HashMap<>();
             cluster.nodes().forEach(node -> standalone.put(node, StandalonePorts.open(node)));
             int withoutConfig = StandalonePorts.open(cluster.node(1), "sentinel-port");
             int onlyConfig = StandalonePorts.open(cluster.node(2), "sentinel-port");
-            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-replconf", "-config", "-cluster|ports");
-            ask(cluster.node(1).port(), "ACL", "SETUSER", "default", "-replconf", "-config");
-            ask(cluster.node(2).port(), "ACL", "SETUSER", "default", "-replconf", "-cluster|ports");
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-replconf", "-config");
+            ask(cluster.node(1).port(), "ACL", "SETUSER", "default", "-config");
+            ask(cluster.node(2).port(), "ACL", "SETUSER", "default", "-replconf");
             EmbeddedNode asking = cluster.node(3);
             int port = StandalonePorts.open(asking, "sentinel-port");
             await().until(() -> ask(asking.port(), "PROBLEMS").contains("sentinel-ports"));

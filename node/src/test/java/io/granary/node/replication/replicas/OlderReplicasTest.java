@@ -15,7 +15,6 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.slotmigration.LargeValue;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.Slot;
-import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.kit.CommandLine;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -26,6 +25,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A replica such as Redis or Valkey, which announces no feature level, gets nothing that it does not know. */
 @ExtendWith(GenerousWaits.class)
@@ -244,28 +245,6 @@ class OlderReplicasTest {
         }
     }
 
-    @Test
-    void withThePromiseAMemberFromBeforeThePromiseGetsNoFirstCopy() {
-        try (LiveServer server = start(LiveServer.Kind.GRANARY, "--cluster-enabled", "yes", "--cluster-promise", "on");
-                Connection client = server.connect();
-                TestReplica older = TestReplica.to(server.port()); TestReplica newer = TestReplica.to(server.port())) {
-            client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            await().until(() -> client.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
-            String identity = "node:" + "a".repeat(40) + ":session";
-            older.ask("REPLCONF", "capa", "eof", "capa", identity);
-            assertThat(older.ask("PSYNC", "?", "-1")).contains("that the replica cannot keep");
-            newer.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.V0_6_0.number(), "capa", identity);
-            String[] history = newer.ask("PSYNC", "?", "-1").split(" ");
-            assertThat(history[0]).isEqualTo("+FULLRESYNC");
-            newer.snapshot();
-            assertThat(client.cli("PROBLEMS")).doesNotContain("does not know cluster-promise");
-
-            // a member that has the data may continue, and is named
-            assertThat(older.ask("PSYNC", history[1], Long.toString(Long.parseLong(history[2]) + 1))).startsWith("+CONTINUE");
-            await().until(() -> client.cli("PROBLEMS").contains("does not know cluster-promise"));
-        }
-    }
-
     /**
      * The source has begun to send a document as a list, because the target had no older replica. The replica could not turn the list into
      * the document. The move fails and says so, and the next move knows the level of the replica.
@@ -297,6 +276,16 @@ class OlderReplicasTest {
             await().until(() -> target.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
             assertThat(source.ask(move).text()).isEqualTo("OK");
             await().untilAsserted(() -> assertThat(source.cli("CLUSTER", "GETSLOTMIGRATIONS")).contains("success"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"20|0.5.0|0.6.0", "18|0.3.0|0.4.0, 0.5.0, 0.6.0", "15|0.1.0|0.2.0, 0.3.0, 0.4.0, 0.5.0, 0.6.0"})
+    void aReplicaBelowTheVersionFloorLearnsItsUpgradePath(int level, String version, String path) {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY); TestReplica replica = TestReplica.to(server.port())) {
+            replica.ask("REPLCONF", "capa", "eof", "capa", "level:" + level);
+            assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("-NOMASTERLINK The replica runs Granary " + version)
+                    .endsWith("one release at a time: " + path);
         }
     }
 

@@ -167,19 +167,16 @@ final class CopySteps {
         Place place = from;
         if (place.stage() == Stage.CLEAR) {
             dropMovedSlots();
-            boolean inPlace = services.refillsInPlace();
             for (int slot : progress.slots().toArray()) {
                 Outlet owner = owners.of(slot);
-                if (inPlace) {
-                    names.send(slot, owner);
-                }
+                names.send(slot, owner);
                 owner.clear(slot, progress.copyNumber(slot));
             }
             place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
             confirm(place, owners);
         }
         if (place.stage() == Stage.SNAPSHOT) {
-            if (lacksRoom && !shrunk && services.refillsInPlace()) {
+            if (lacksRoom && !shrunk) {
                 sendSnapshot(place, true, owners);
                 owners.awaitAll();
                 shrunk = true;

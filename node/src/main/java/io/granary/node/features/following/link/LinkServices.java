@@ -1,7 +1,6 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeId;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
@@ -21,7 +20,6 @@ import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
@@ -34,13 +32,12 @@ import java.util.function.Supplier;
  * @param acknowledgements those of the replicas of this node
  * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
  * @param history the replication log of this node
- * @param olderMembers for each member that this process has heard on the bus: whether it runs a release before 0.4.0
  */
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
         Acknowledgements acknowledgements, LongPredicate durable, NodeConnector nodes, Supplier<ByteBufAllocator> allocator,
         Configuration configuration, Clock clock, Faults faults, NodeLog log, Following following, ReplicationLog history,
-        Supplier<DispatchServices> dispatch, TravellingState travelling, Supplier<Map<NodeId, Boolean>> olderMembers) {
+        Supplier<DispatchServices> dispatch, TravellingState travelling) {
 
     private static final int LEASE_MS = 250;
     private static final long LEASE_POLL_NANOS = 2_000_000;
@@ -84,15 +81,6 @@ public record LinkServices(
     /** Opens the store of a site's runner, also while it follows no plan. */
     public RunnerStore siteStore() {
         return new RunnerStore(commands.get(), FollowPlan.CLUSTER_HOME);
-    }
-
-    /**
-     * Whether a new copy may replace keys in place. A member before 0.4.0 may become an owner meanwhile, and would leave the LIMIT and
-     * BLESS of the old keys. An older owner that the bus has not heard yet refuses KEEP, and gets the steps again.
-     */
-    boolean refillsInPlace() {
-        Map<NodeId, Boolean> older = olderMembers.get();
-        return view.get().nodes().stream().noneMatch(node -> older.getOrDefault(node.id(), false));
     }
 
     /**

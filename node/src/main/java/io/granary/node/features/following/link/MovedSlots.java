@@ -214,16 +214,11 @@ final class MovedSlots {
             }
             received.flush();
             Outlet owner = owners.of(slot);
-            boolean inPlace = services.refillsInPlace();
-            if (inPlace) {
-                received.sendNames(slot, owner);
-            }
+            received.sendNames(slot, owner);
             owner.clear(slot, copyNumber);
             progress.take(slot, copyNumber);
-            if (inPlace) {
-                // not only after a refusal: the next attempt begins with steps of the log, which a full owner refuses, too
-                received.send(slot, true, owners, progress);
-            }
+            // not only after a refusal: the next attempt begins with steps of the log, which a full owner refuses, too
+            received.send(slot, true, owners, progress);
             received.send(slot, false, owners, progress);
         }
     }

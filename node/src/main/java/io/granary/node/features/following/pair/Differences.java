@@ -6,7 +6,6 @@ import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.link.LinkServices;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +46,7 @@ final class Differences {
             return List.of();
         }
         Offer own = Offer.of(configuration);
-        Stream<String> found = ofNodes.stream().filter(report -> report.isOf(site)).map(SiteReport::offer).filter(Objects::nonNull)
+        Stream<String> found = ofNodes.stream().filter(report -> report.isOf(site)).map(SiteReport::offer)
                 .flatMap(other -> (site.isActive() ? other.lacks(own) : own.lacks(other)).stream());
         SiteReport runner = ofRunner;
         List<String> told = runner != null && !site.isActive() && site.isIn(runner.pair(), runner.epoch()) ? runner.lacks() : List.of();

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The subcommands of CLUSTER FOLLOW for a pair. A node of 0.2.0 answers each of them with a syntax error.
+ * The subcommands of CLUSTER FOLLOW for a pair.
  *
  * <pre>
  * PAIR host port [options] STANDBY host port [options]    makes this cluster the standby of the first address. The second address is how

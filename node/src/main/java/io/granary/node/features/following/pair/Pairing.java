@@ -175,8 +175,8 @@ final class Pairing {
             return Errors.err("Node " + node + " cannot be reached (" + failure.getMessage()
                     + "). All nodes of both sites have to know the pair");
         }
-        return refusal.text().equals(Errors.SYNTAX.text()) || refusal.text().startsWith("ERR unknown subcommand")
-                ? Errors.err("Node " + node + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
+        return refusal.text().startsWith("ERR unknown subcommand")
+                ? Errors.err("Node " + node + " cannot belong to a pair. All nodes of both sites must run Granary")
                 : new CommandException(refusal.text());
     }
 }

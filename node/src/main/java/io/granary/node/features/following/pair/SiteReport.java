@@ -33,12 +33,11 @@ import org.jspecify.annotations.Nullable;
  * @param slots those that it surely owns: none unless it is a primary that holds its lease
  * @param keepsUp whether it is the runner of a standby whose copy is complete and current
  * @param held whether it is the runner of a standby that keeps keys which the active site has lost
- * @param offer null for a node of 0.3.0
  * @param lacks what the standby lacks, if it is the runner of the active site
  */
 record SiteReport(
         Server server, String node, String pair, long epoch, String state, @Nullable Loss loss, List<Server> nodes,
-        String version, String id, long offset, SlotSet slots, boolean keepsUp, boolean held, @Nullable Offer offer, List<String> lacks) {
+        String version, String id, long offset, SlotSet slots, boolean keepsUp, boolean held, Offer offer, List<String> lacks) {
 
     /** The state of a node whose cluster belongs to no pair. */
     static final String NONE = "none";
@@ -92,7 +91,6 @@ record SiteReport(
     static SiteReport parse(Server server, String text) throws IOException {
         Map<String, String> facts = UpstreamServers.facts(text);
         String slots = facts.getOrDefault("slots", "");
-        String offer = facts.get("offer");
         String lacks = facts.get("lacks");
         try {
             return new SiteReport(
@@ -101,7 +99,7 @@ record SiteReport(
                     Loss.parse(facts.getOrDefault("loss", "")), Server.parse(facts.getOrDefault("nodes", "")),
                     facts.getOrDefault("version", ""), facts.getOrDefault("id", ""), Long.parseLong(facts.getOrDefault("offset", "")),
                     slots.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(slots), facts.containsKey("keeps-up"), facts.containsKey("held"),
-                    offer == null ? null : Offer.parse(offer), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
+                    Offer.parse(facts.getOrDefault("offer", "")), lacks == null ? List.of() : List.of(lacks.split(",", -1)));
         } catch (IllegalArgumentException _) {
             throw new IOException("the answer to CLUSTER FOLLOW SITE cannot be read");
         }

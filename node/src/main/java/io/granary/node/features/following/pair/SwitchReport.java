@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * @param living the IDs of the nodes that it does not regard as failed
  * @param unixMs the time of its clock
  * @param tls whether it reaches the new site with TLS
- * @param undoable whether UNDO can bring back keys there. A node of 0.3.0 does not tell
+ * @param undoable whether UNDO can bring back keys there
  */
 record SwitchReport(SiteReport site, List<String> living, long unixMs, boolean tls, boolean undoable) {
 

@@ -58,7 +58,6 @@ public final class OldServers implements UpstreamKind, AutoCloseable {
 
     @Override
     public void tick(FollowPlan plan, Collection<Link> links) {
-        MemberReleases.remember(services);
         recovery.poll(plan, links.stream().map(Link::servers).toList());
     }
 

@@ -75,7 +75,6 @@ final class TakeOver {
      * @param writersStopped whether the operator has said that no client writes to the upstream any more
      */
     String run(FollowPlan plan, List<Link> links, boolean writersStopped) throws IOException {
-        MemberReleases.require(services);
         if (!recovery.takeTurn()) {
             throw new IOException(TAKEN);
         }

@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The undo itself may reach the upstream late. So a runner opens its connections there before the check. And a runner that completes a
  * take-over first {@linkplain #barFormerRunners makes later checks fail}, and then {@linkplain UpstreamWrites#keepsRefusing ends the
  * connections}.
- *
- * <p>A node of release 0.2 cannot confirm. It could tell that it still follows, but would obey a late request of the former runner after
- * the undo. So the check fails until this node is upgraded or removed.
  */
 final class UndoCheck {
 

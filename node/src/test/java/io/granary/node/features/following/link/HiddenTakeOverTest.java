@@ -242,37 +242,8 @@ class HiddenTakeOverTest {
         }
     }
 
-    /** A node of release 0.2 would undo the take-over without asking the others. This member joins while the runner is down. */
     @Simulated
-    void noTakeOverBeginsWhileTheReleaseOfAMemberIsUnknown() {
-        try (SourceNode source = SourceNode.start();
-                EmbeddedCluster cluster = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--appendonly", "yes");
-                EmbeddedCluster spare = EmbeddedCluster.unformed(1)) {
-            EmbeddedNode runner = cluster.node(0);
-            EmbeddedNode member = spare.node(0);
-            String id = member.id().toString();
-            source.followWith(cluster);
-            source.awaitEqual(cluster);
-            runner.stop();
-            assertThat(ask(cluster.node(1), "CLUSTER", "MEET", "127.0.0.1", Integer.toString(member.port()))).isEqualTo("OK");
-            await().atMost(LONG).pollInterval(POLL).until(() -> ask(cluster.node(1), "CLUSTER", "NODES").contains(id)
-                    && member.view().node(cluster.node(1).id()) != null);
-            member.stop();
-            runner.start();
-            source.ask("SET", "{b}key", "value");
-            await().atMost(LONG).pollInterval(POLL).until(
-                    () -> cli(runner, "GET", "{b}key").contains("value") && ask(runner, "CLUSTER", "NODES").contains(id));
-
-            assertThat(ask(runner, "CLUSTER", "FOLLOW", "TAKEOVER")).contains(member.address() + " may run a release before 0.3.0");
-            assertThat(accepts(source)).isTrue();
-
-            member.start();
-            assertThat(ask(runner, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"sourceRefusesWrites\":true");
-        }
-    }
-
-    @Simulated
-    void aRunnerThatHasRestartedTakesOverWithoutAMemberWhoseReleaseWasKnown() {
+    void aRunnerThatHasRestartedTakesOverWithoutItsReplica() {
         try (SourceNode source = SourceNode.start();
                 EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, "--enable-debug-command", "yes", "--appendonly", "yes")) {
             EmbeddedNode runner = cluster.node(0);
