@@ -104,6 +104,8 @@ public final class FailoverOrders {
         if (replica) {
             role.lead();
             state.myself.shard(NodeId.randomHex(state.random));
+            // Other nodes know a replica by the config epoch of its primary, and would confirm no claim in a lower one.
+            epochs.bump();
         }
         return replica;
     }

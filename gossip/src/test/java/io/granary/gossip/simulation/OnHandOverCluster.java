@@ -87,7 +87,6 @@ abstract class OnHandOverCluster {
     /** The replica becomes a primary, and gets one slot of the target. */
     void beginNewShard(SimulatedNode replica, int slot) {
         simulation.ask(replica, new OperatorRequest.ReplicateNoOne());
-        simulation.ask(replica, new OperatorRequest.BumpEpoch());
         move(target, replica, List.of(slot));
     }
 

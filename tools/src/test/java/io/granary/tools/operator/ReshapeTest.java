@@ -42,10 +42,19 @@ class ReshapeTest extends WithOperator {
     private Site site(Setting setting, int shards, int replicas, String machines) throws IOException {
         Site site = new Site(folders, setting, NODE_TIMEOUT_MS, shards, replicas, List.of(), machines);
         site.form();
+        // In a new cluster, the replicas have the highest config epochs. After a failover, the primaries have them.
+        for (List<SimulatedServer> shard : site.shards()) {
+            failOverTo(shard.getLast());
+            failOverTo(shard.getFirst());
+        }
         while (site.servers().size() < machines.length()) {
             site.newServer("zone-" + site.servers().size() % 3, Site.OLD_PASSWORD);
         }
         return site;
+    }
+
+    private static void failOverTo(SimulatedServer replica) {
+        Run.expecting(0, "failover", replica.address(), "--yes", "-a", Site.OLD_PASSWORD);
     }
 
     private static List<String> addresses(Site site, String nodes) {
