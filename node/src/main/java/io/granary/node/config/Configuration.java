@@ -436,7 +436,7 @@ public final class Configuration {
         if (breach != null) {
             return breach;
         }
-        boolean quorum = clustered && !choice("cluster-write-quorum").is("no");
+        boolean quorum = clustered && (promise().isLinearizable() || !choice("cluster-write-quorum").is("no"));
         return quorum || !flag("cluster-linearizable-reads").value() ? BusSecrets.objection(this, changed)
                 : "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
     }

@@ -96,6 +96,16 @@ class PromisedSettingsTest {
     }
 
     @Test
+    void aNodeStartsWithThePromiseAndADirectiveThatItImplies() throws BadValueException {
+        configuration = Configuration.of("--cluster-enabled", "yes", "--cluster-promise", "on", "--cluster-linearizable-reads", "yes");
+        configuration.promise(Promise.ON, true);
+        assertThat(values()).isEqualTo("majority yes yes");
+
+        configuration.promise(Promise.OFF, true);
+        assertThat(values()).isEqualTo("majority yes no");
+    }
+
+    @Test
     void aServerWithoutAClusterRefusesTheDirective() {
         assertThatThrownBy(() -> Configuration.of("--cluster-promise", "on")).hasMessageContaining("cluster-promise needs cluster mode");
     }
