@@ -33,6 +33,7 @@ final class ReleasedDataTest {
     private static final Path PAIR = Path.of("src/test/resources/release-0.3.0");
     private static final Path SHARD = Path.of("src/test/resources/release-0.4.0");
     private static final Path VOTERS = Path.of("src/test/resources/release-0.5.0");
+    private static final Path COMPRESSED = Path.of("src/test/resources/release-0.6.0");
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
@@ -172,6 +173,35 @@ final class ReleasedDataTest {
         }
     }
 
+    @Simulated
+    @Tag("system")
+    void twoOfThreeCompressedNodesResumeAfterACrash() throws IOException {
+        TrialNode primary = nodeOf(COMPRESSED, "primary", 11401, "yes");
+        TrialNode replica = nodeOf(COMPRESSED, "replica", 11403, "yes");
+        List<TrialNode> nodes = List.of(primary, replica);
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
+        try {
+            for (TrialNode node : nodes) {
+                node.start();
+            }
+            soon.until(() -> leader(primary, replica).ask("DEL", "absent").equals("0"));
+            for (TrialNode node : nodes) {
+                assertThat(node.info("memory").number("compression_saved_bytes")).isPositive();
+                assertThat(node.info("stats").number("sync_full")).as("each node has loaded its own files").isZero();
+                assertThat(node.ask("DBSIZE")).isEqualTo(Integer.toString(ReleasedKeys.count() + 3));
+            }
+            TrialNode leader = leader(primary, replica);
+            assertThat(leader.ask("LINDEX", "list", 299)).isEqualTo(leader.ask("GET", "order").replace("c1", "c300")).contains("payment");
+            assertThat(leader.ask("XLEN", "stream")).isEqualTo("300");
+            for (String key : List.of("list", "stream", "order")) {
+                leader.ask("DEL", key);
+            }
+            ReleasedKeys.assertIntact(leader.address(), 0);
+        } finally {
+            nodes.forEach(TrialNode::kill);
+        }
+    }
+
     private static TrialNode leader(TrialNode primary, TrialNode replica) throws IOException {
         return primary.info("replication").text("role").equals("master") ? primary : replica;
     }
@@ -184,7 +214,7 @@ final class ReleasedDataTest {
         }
         return new TrialNode(SimulatedMachine.GRANARY, port, folder.resolve(name),
                 List.of("--cluster-enabled", "yes", "--appendonly", appendOnly, "--cluster-shared", "users functions settings",
-                        "--cluster-witness", name.equals("witness") ? "yes" : "no"));
+                        "--appendfsync", "always", "--cluster-witness", name.equals("witness") ? "yes" : "no"));
     }
 
     @Test

@@ -70,6 +70,7 @@ class UpgradeStoryTest extends ClusterStories {
             for (TrialNode former : formers) {
                 TrialNode replica = cluster.replicaOf(former);
                 upgrade(replica, jobs);
+                jobs.note("failover of " + former);
                 handOver(former, seed);
                 awaitJobs(jobs);
                 if (formers.indexOf(former) < EXCHANGING_SHARDS) {
@@ -83,7 +84,7 @@ class UpgradeStoryTest extends ClusterStories {
                 upgrade(former, jobs);
             }
             assertThat(load.refusals()).as("seed %d", seed).isEmpty();
-            assertThat(jobs.finish()).isEmpty();
+            assertThat(jobs.finish()).as(jobs::report).isEmpty();
         }
         for (TrialNode primary : cluster.primaries()) {
             TrialNode replica = cluster.replicaOf(primary);
