@@ -96,8 +96,7 @@ class UpgradeStoryTest extends ClusterStories {
 
     private void upgrade(TrialNode node, StandaloneJobs jobs) throws IOException {
         // all nodes share the port of the standalone server, so some clients are connected to this one
-        jobs.killing(node);
-        node.stop();
+        jobs.stopLastRelease(node);
         node.startAs(present);
         cluster.awaitSettled();
     }
