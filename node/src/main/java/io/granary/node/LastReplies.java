@@ -3,6 +3,7 @@ package io.granary.node;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.LingeringClose;
+import io.granary.node.network.ClientListener;
 import io.granary.node.network.EventLoops;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.system.Clock;
@@ -13,13 +14,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Delivers the pending replies of a node that shuts down: its own, and the replies that it forwards from the owner of a server. */
-record LastReplies(ClientRegistry registry, List<StandaloneEntrance> entrances, EventLoops loops, Clock clock) {
+record LastReplies(ClientListener listener, ClientRegistry registry, List<StandaloneEntrance> entrances, EventLoops loops, Clock clock) {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** Returns the number of clients whose replies the sockets have not taken in time. Writes must be paused. Not for an event loop. */
     int deliver(long timeoutNanos) {
         long endNanos = clock.nanos() + timeoutNanos;
+        // a client whose connection ends must not reconnect to this node, for example through a shared port
+        listener.closeStandalonePorts();
         List<Channel> ending = new ArrayList<>();
         for (StandaloneEntrance entrance : entrances) {
             ending.addAll(entrance.clients());

@@ -134,14 +134,14 @@ public final class Node implements Server {
                 configuration));
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
+        listener = new ClientListener(
+                loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration, surroundings.memory());
         ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients),
-                new LastReplies(clients.registry(), entrances, loops, base.clock()));
+                new LastReplies(listener, clients.registry(), entrances, loops, base.clock()));
         problems = new NodeProblems(parts, files, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);
-        listener = new ClientListener(
-                loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration, surroundings.memory());
         metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration, base.threads());
     }
 

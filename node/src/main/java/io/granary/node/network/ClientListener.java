@@ -369,6 +369,16 @@ public final class ClientListener implements AutoCloseable {
         }
     }
 
+    /** Stops accepting the clients of the standalone servers, so that they connect to another node. Not for an event loop. */
+    public void closeStandalonePorts() {
+        List<Channel> open;
+        synchronized (this) {
+            open = ports.stream().filter(TcpPort::standalone).flatMap(port -> port.bound().stream()).toList();
+        }
+        // This must not hold the monitor. See close().
+        open.forEach(channel -> channel.close().awaitUninterruptibly());
+    }
+
     /** Stops accepting clients. Connected clients stay. */
     @Override
     public void close() {

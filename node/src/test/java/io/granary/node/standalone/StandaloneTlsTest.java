@@ -1,6 +1,7 @@
 package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -10,6 +11,7 @@ import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -82,7 +84,8 @@ class StandaloneTlsTest {
             int tlsPort = StandalonePorts.open(two.node(0), "tls-port");
             await().until(() -> forwarder.cli("CLUSTER", "SHARDS").contains("(integer) " + tlsPort));
             forwarder.configure("tls-replication", "yes");
-            try (Connection worker = Connection.raw(StandalonePorts.open(two.node(1)))) {
+            int port = StandalonePorts.open(two.node(1));
+            try (Connection worker = Connection.raw(port)) {
                 assertThat(worker.cli("LPUSH", "jobs", "mail")).isEqualTo("(integer) 1");
                 owner.configure("cluster-write-quorum", "zones");
                 worker.request("RPOP", "jobs");
@@ -90,6 +93,8 @@ class StandaloneTlsTest {
 
                 CompletableFuture<Void> shutdown = CompletableFuture.runAsync(() -> LastSteps.take(two.node(1)));
                 assertThat(worker.isSilent(300)).isTrue();
+                await().alias("a client that reconnects goes to another node").untilAsserted(
+                        () -> assertThatThrownBy(() -> Connection.raw(port).close()).hasRootCauseInstanceOf(ConnectException.class));
                 owner.configure("cluster-write-quorum", "no");
                 shutdown.join();
                 assertThat(worker.rest()).isEqualTo("$4\r\nmail\r\n");
