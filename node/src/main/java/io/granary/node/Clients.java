@@ -35,7 +35,8 @@ record Clients(
                 pubsub.get(), Stream.generate(pubsub).limit(base.clustered() ? StandaloneDatabases.SERVERS : 0).toList());
         BusyScripts busyScripts = new BusyScripts(base.condition(), keyspace);
         return new Clients(
-                access, registry, channels, new Tracking(keyspace, registry, base.configuration().number("tracking-table-max-keys")),
+                access, registry, channels,
+                new Tracking(keyspace, registry, base.configuration().number("tracking-table-max-keys"), base.condition().budget()),
                 busyScripts, new Scripting(base.configuration(), busyScripts, base.threads(), base.clock(), base.log()));
     }
 }

@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.changes.Propagation;
 import io.granary.node.condition.ActiveDefrag;
+import io.granary.node.condition.ClaimEviction;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.PauseBarrier;
@@ -73,6 +74,8 @@ record Storage(
                 keyspace, limitMax(memory), base.clock(), base.random().split(), base.condition(), propagation, configuration);
         ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
         memoryGuard.afterEvictions(defrag::help);
+        MemoryBudget budget = base.condition().budget();
+        budget.claims().evictFrom(new ClaimEviction(keyspace, memoryGuard, defrag, budget, base.faults()));
         MemoryAdvice.follow(configuration, base.condition().budget(), base.log());
         Spools spools = new Spools(
                 new SpoolFolder(base.surroundings().disk(), configuration::directory, () -> fileBytes(keyspace, configuration),

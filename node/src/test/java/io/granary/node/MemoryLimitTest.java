@@ -221,6 +221,7 @@ class MemoryLimitTest {
     void aShortRequestCreatesNoValueThatDoesNotFit() {
         try (TestNode node = node("auto"); Connection client = node.connect()) {
             client.ask("SETRANGE", "large", "9000000", "x");
+            client.ask("BLESS", "SET", "large", "NO-EVICT");
             assertThat(client.ask("COPY", "large", "second").text()).startsWith("OOM").contains("memory-limit");
             assertThat(client.ask("CMS.INITBYDIM", "sketch", "2000000", "1").text()).startsWith("OOM").contains("memory-limit");
             assertThat(client.ask("DBSIZE").text()).isEqualTo("1");

@@ -295,9 +295,15 @@ public final class RequestDecoder {
             return error("Protocol error: invalid multibulk length");
         }
         if (number > limits.maxArguments()) {
-            return error("Protocol error: invalid multibulk length: a request may have " + limits.maxArguments() + " arguments. Divide it");
-        }
-        if (number > limits.argumentsNow()) {
+            boolean assured = limits.authenticated() && number <= Deletions.ARGUMENTS_ASSURED;
+            if (assured && to - end - 2 < Deletions.NAME_BYTES_MAX) {
+                return suspend(from, 0, to + 1L, to);
+            }
+            if (!assured || !Deletions.beginsAt(in, from, to)) {
+                return error(
+                        "Protocol error: invalid multibulk length: a request may have " + limits.maxArguments() + " arguments. Divide it");
+            }
+        } else if (number > limits.argumentsNow()) {
             return error("Protocol error: unauthenticated multibulk length");
         }
         out.begin(in, from);

@@ -161,6 +161,15 @@ class RequestDecoderTest {
     }
 
     @Test
+    void onlyADeletionMayExceedTheLimitOfArguments() {
+        RequestLimits limits = RequestLimits.DEFAULT.maxArguments(10);
+        String names = "$1\r\nk\r\n".repeat(10);
+        assertThat(Decoding.of("*11\r\n$3\r\nDel\r\n" + names, limits)).containsExactly("Del" + " k".repeat(10));
+        assertThat(Decoding.of("*11\r\n$5\r\nDELEX\r\n" + names, limits)).singleElement().asString().contains("may have 10 arguments");
+        assertThat(Decoding.of("*1048577\r\n", limits)).singleElement().asString().contains("may have 10 arguments");
+    }
+
+    @Test
     void aRequestBeyondTheQueryLimitEndsTheConnectionWithoutAWord() {
         RequestLimits limits = RequestLimits.DEFAULT.maxQueryBytes(1 << 20);
         assertThat(Decoding.of("*1\r\n$1048576\r\n", limits)).containsExactly("! ");

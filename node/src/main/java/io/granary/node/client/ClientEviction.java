@@ -6,9 +6,11 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
+import io.granary.slots.memory.AllocationGate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -53,9 +55,24 @@ final class ClientEviction {
         return session.follower() != null || session.ofPrimary() || session.profile().noEvict() || session.closing();
     }
 
-    /** Whether the process has no memory for a request or a transaction of which so many bytes have arrived. The caller refuses it. */
+    /**
+     * Whether the process has no memory for a request or a transaction of which so many bytes have arrived. The caller refuses it. A cache
+     * suspends the client instead, and evicts keys, but for at most twice the bytes that have arrived. A deletion goes to disk.
+     */
     boolean refusesRequest(ClientSession session, long bytes, NodeLog log) {
         if (bytes <= MemoryBudget.SMALL_BYTES || stays(session) || !budget.refuses(COPIES_OF_REQUEST * bytes)) {
+            return false;
+        }
+        SessionInput input = session.input();
+        boolean deletes = input.awaitsDeletion();
+        if (deletes && (input.spill() || bytes <= AllocationGate.LARGE_BYTES || !budget.refuses(bytes))) {
+            return false;
+        }
+        long copies = deletes ? 1 : COPIES_OF_REQUEST;
+        long announcedBytes = bytes + input.missingBytes();
+        if (copies * announcedBytes > budget.roomBytes() + budget.claims().releasableBytes()) {
+            budget.report().noteRefusal();
+        } else if (session.suspension().awaitMemory(budget.claims(), copies * Math.min(announcedBytes, 2 * bytes), Set.of())) {
             return false;
         }
         log.warning("Refusing a request of at least " + bytes + " bytes, because " + budget.report().shortage() + ": "

@@ -546,13 +546,16 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
 
     /** Runs a task soon on the session's event loop. A fault in the task ends the session. From any thread. */
     void onLoop(Runnable task) {
-        context().channel().eventLoop().execute(() -> {
-            try {
-                task.run();
-            } catch (RuntimeException | Error fault) {
-                fail(fault);
-            }
-        });
+        context().channel().eventLoop().execute(() -> guarded(task));
+    }
+
+    /** Runs a task now. A fault in it ends the session. */
+    void guarded(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error fault) {
+            fail(fault);
+        }
     }
 
     // ---- what it holds ----

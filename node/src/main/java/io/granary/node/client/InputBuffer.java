@@ -1,6 +1,7 @@
 package io.granary.node.client;
 
 import io.granary.resp.Segments;
+import io.granary.slots.memory.Spill;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
@@ -9,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Received bytes of a client that cannot be used yet: the beginning of an incomplete request, or requests that wait. The buffer
- * grows with the bytes that have arrived and by the room for one read, never by a length that the client has announced.
+ * grows with the bytes that have arrived and by the room for one read, never by a length that the client has announced. A long request
+ * may be in a {@link Spill} instead.
  */
 public final class InputBuffer {
     /** The most that can be held. */
@@ -30,6 +32,7 @@ public final class InputBuffer {
     private @Nullable ByteBuf bytes;
     /** The room after the bytes, while a read may fill it. */
     private @Nullable ByteBuf lent;
+    private @Nullable Spill spill;
     private MemorySegment segment = MemorySegment.NULL;
     private int from;
     private int to;
@@ -64,10 +67,39 @@ public final class InputBuffer {
         return to;
     }
 
-    public void append(MemorySegment source, int offset, int length) {
-        makeRoom(length);
-        Segments.copy(source, offset, segment, to, length);
+    /** Returns false if the buffer is spilled, and the disk refuses the bytes. */
+    public boolean append(MemorySegment source, int offset, int length) {
+        if (spill == null) {
+            makeRoom(length);
+            Segments.copy(source, offset, segment, to, length);
+        } else {
+            spill.append(source, offset, length);
+            if (!spill.commit()) {
+                return false;
+            }
+            segment = spill.content();
+        }
         to += length;
+        return true;
+    }
+
+    /** Moves the bytes into an empty spill, which this buffer closes. Returns false if they stay in memory. */
+    boolean spill(Spill empty) {
+        int size = size();
+        empty.append(segment, from, size);
+        if (!empty.commit()) {
+            empty.close();
+            return false;
+        }
+        release();
+        spill = empty;
+        segment = empty.content();
+        to = size;
+        return true;
+    }
+
+    boolean isSpilled() {
+        return spill != null;
     }
 
     /** Gives this buffer, which is empty, room for the beginning of a request and for the next read. */
@@ -128,7 +160,7 @@ public final class InputBuffer {
 
     /** Returns most of the memory after an unusually long request, if few bytes are left. */
     public void shrink() {
-        if (bytes != null && bytes.capacity() > ROOMY_BYTES && from > 0 && size() < bytes.capacity() / 8) {
+        if (from > 0 && (spill != null || (capacity() > ROOMY_BYTES && size() < capacity() / 8))) {
             moveTo(Math.max(INITIAL_BYTES, 2 * size()));
         }
     }
@@ -146,8 +178,12 @@ public final class InputBuffer {
             bytes.release();
             bytes = null;
             lent = null;
-            segment = MemorySegment.NULL;
         }
+        if (spill != null) {
+            spill.close();
+            spill = null;
+        }
+        segment = MemorySegment.NULL;
         from = 0;
         to = 0;
     }

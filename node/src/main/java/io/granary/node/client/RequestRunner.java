@@ -1,7 +1,9 @@
 package io.granary.node.client;
 
 import io.granary.node.metrics.LoopStatistics;
+import io.granary.slots.memory.Spill;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the requests of one event loop's clients. The dispatcher implements this interface, so this package does not depend on
@@ -14,6 +16,9 @@ public interface RequestRunner {
      * are left in the loop's reply buffer. Returns the index of the first byte that is still needed.
      */
     int run(ClientSession session, MemorySegment in, int from, int to);
+
+    /** An empty spill for a request of which so many bytes have arrived; null if the node has no usable disk. */
+    @Nullable Spill openSpill(long bytes);
 
     /** The client is gone. */
     void forget(ClientSession session);

@@ -1,8 +1,10 @@
 package io.granary.node.client;
 
+import io.granary.resp.Deletions;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import io.granary.slots.memory.Spill;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -67,20 +69,17 @@ final class SessionInput {
             releaseIfClosing();
         } else if (session.registry().evicts(session, bytes)) {
             session.close();
-        } else if (expectsMuch() && session.registry().refusesRequest(session, ofFirstRequest(bytes))) {
-            session.refuseUnfinished(Errors.BEYOND_LIMIT.text());
-        } else {
-            if (!waiting.takeBack(read)) {
-                waiting.append(buffers.segmentOf(read), 0, length);
-            }
+        } else if (waiting.takeBack(read) || waiting.append(buffers.segmentOf(read), 0, length)) {
             resume();
+        } else {
+            evict();
         }
     }
 
     /** See {@link LoopBuffers.Room}. */
     @Nullable ByteBuf room() {
         if (!waiting.isEmpty()) {
-            return expectsMuch() ? waiting.lend(session.decoder().missing()) : null;
+            return expectsMuch() && !waiting.isSpilled() ? waiting.lend(session.decoder().missing()) : null;
         }
         if (wideReadsLeft == 0) {
             return null;
@@ -90,9 +89,20 @@ final class SessionInput {
         return session.mayRun() && !session.ofPrimary() && !session.registry().isLowOnMemory() ? buffers.wideRoom() : null;
     }
 
-    /** How many of the received bytes certainly belong to the incomplete request. Further requests may follow it in the same read. */
-    private long ofFirstRequest(long bytes) {
-        return Math.min(bytes, waiting.size() + session.decoder().missing());
+    /** Whether the incomplete request only deletes data. Inside a transaction, it would be copied into the queue. */
+    boolean awaitsDeletion() {
+        return !running && !session.transaction().open() && Deletions.beginsAt(waiting.segment(), waiting.from(), waiting.to());
+    }
+
+    /** How many further bytes the incomplete request has announced. */
+    long missingBytes() {
+        return running ? 0 : session.decoder().missing();
+    }
+
+    /** Moves the incomplete request to disk. Returns whether it is there. */
+    boolean spill() {
+        Spill spill = runner.openSpill(waiting.size());
+        return spill != null && waiting.spill(spill);
     }
 
     /** Whether the bytes that wait are an incomplete request of a client that sends much. Another handler reads for a primary. */
@@ -145,7 +155,8 @@ final class SessionInput {
      * sends more, so the session goes on reading: to stop and to begin again takes two system calls for each request.
      */
     void checkBacklog() {
-        if (session.registry().evictsInBurst(session)) {
+        if (session.registry().evictsInBurst(session)
+                || (expectsMuch() && !waiting.isSpilled() && session.registry().refusesRequest(session, waiting.size()))) {
             evict();
         }
         Channel channel = session.channel();

@@ -1,11 +1,14 @@
 package io.granary.node.client;
 
+import io.granary.node.process.MemoryClaim;
+import io.granary.node.process.MemoryClaims;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Progress;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.EnumSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,8 @@ public final class Suspension {
     private volatile @Nullable WithheldReplies withheld;
     private @Nullable Preparation preparation;
     private @Nullable Progress progress;
+    /** The claim that has just ended, while the client's request tries again. */
+    private @Nullable MemoryClaim endedClaim;
     /** The request of a blocked client that continues at another node; empty if the client was not blocked. */
     private byte[] withdrawn = {};
 
@@ -41,6 +46,8 @@ public final class Suspension {
         TURN,
         /** The release of a lock wakes the client. */
         LOCK,
+        /** The node evicts keys for the next request. */
+        MEMORY,
         /** A command is answered later. */
         BLOCKED,
         /** Replies are withheld, and the later ones have to wait behind them. */
@@ -64,9 +71,9 @@ public final class Suspension {
         return reasons.size() == 1 && reasons.contains(Reason.BLOCKED);
     }
 
-    /** Whether requests wait only until the event loop has served its other clients, or for the throttle of writes. */
+    /** Whether requests wait only until the event loop has served its other clients, for the throttle of writes, or for memory. */
     boolean givesWay() {
-        return reasons.contains(Reason.TURN);
+        return reasons.contains(Reason.TURN) || awaitsMemory();
     }
 
     /** Whether the client has sent a command that is answered later, or replies to it are withheld. */
@@ -154,6 +161,47 @@ public final class Suspension {
             // a task that is due at once runs before the event loop reads from other clients again
             session.channel().eventLoop().schedule(this::wake, 1, TimeUnit.NANOSECONDS);
         }
+    }
+
+    // ---- memory ----
+
+    /**
+     * Lets the client's next request wait while the node evicts keys for it. Returns false if the request has to be refused instead.
+     *
+     * @param keys the hashes of the keys that the request uses
+     */
+    public boolean awaitMemory(MemoryClaims claims, long bytes, Set<Long> keys) {
+        MemoryClaim claim = claims.open(bytes, session.bufferBytes(), keys, endedClaim);
+        endedClaim = null;
+        if (claim != null) {
+            reasons.add(Reason.MEMORY);
+            advanceAfter(1, claim);
+        }
+        return claim != null;
+    }
+
+    public boolean awaitsMemory() {
+        return reasons.contains(Reason.MEMORY);
+    }
+
+    private void advanceAfter(long nanos, MemoryClaim claim) {
+        session.channel().eventLoop().schedule(() -> session.guarded(() -> advance(claim)), nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void advance(MemoryClaim claim) {
+        if (session.closing()) {
+            claim.abandon();
+        } else {
+            long pauseNanos = claim.advance();
+            if (pauseNanos != MemoryClaim.ENDED) {
+                advanceAfter(pauseNanos, claim);
+                return;
+            }
+        }
+        reasons.remove(Reason.MEMORY);
+        endedClaim = claim;
+        session.goOn();
+        endedClaim = null;
     }
 
     // ---- commands that are answered later ----

@@ -132,7 +132,9 @@ public final class TransactionCommands {
                 // a client of the standalone server takes its transaction to another node
                 runsLater = caller.standalone();
             } else if (ExecConditions.hold(call)) {
-                call.watches().unwatch(caller);
+                if (transaction.watcher() != null && !call.memory().keepsWatches()) {
+                    call.watches().unwatch(caller);
+                }
                 runQueue(call, transaction);
                 call.nested().serveWaiting(stripes);
             } else {
@@ -141,7 +143,7 @@ public final class TransactionCommands {
         } finally {
             transaction.unlockKept();
             keyspace.unlock(stripes);
-            if (!runsLater) {
+            if (!runsLater && !call.memory().startsOver()) {
                 call.watches().endTransaction(caller);
             }
         }

@@ -26,6 +26,7 @@ public final class ActiveDefrag {
     public static final long IDLE = -1;
 
     private static final long SLICE_NANOS_MIN = TimeUnit.MICROSECONDS.toNanos(10);
+    private static final long CLAIM_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     /** How often the node tries again to free slabs whose cells could not move. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -129,6 +130,27 @@ public final class ActiveDefrag {
         } finally {
             turn.unlock();
         }
+    }
+
+    /** Runs a slice at once, even with {@code activedefrag no}. Returns false if there is nothing to do. The caller holds no lock. */
+    boolean workForClaim(long toleratedBytes) {
+        if (!turn.tryLock()) {
+            return true;
+        }
+        try {
+            long begun = clock.nanos();
+            return compaction.work(toleratedBytes, visitsMax.value(), () -> clock.nanos() - begun >= CLAIM_SLICE_NANOS);
+        } catch (RuntimeException | Error fault) {
+            faults.fatal("compaction", fault);
+            return false;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** The bytes that compaction would free, approximately. */
+    long wastedBytes() {
+        return compaction.wastedBytes();
     }
 
     private long slice(long nowNanos, long sliceNanos) {

@@ -210,6 +210,16 @@ public final class GroupGuard {
         return group.policy(policyOfNode) != EvictionPolicy.NOEVICTION;
     }
 
+    /** The bytes of the groups with an eviction policy, beyond their reserves. */
+    long evictableBytes() {
+        long sum = 0;
+        for (int number = MemoryGroups.DEFAULT; number < MemoryGroups.NUMBERS; number++) {
+            MemoryGroup group = groups.withNumber(number);
+            sum += group != null && evicts(group) ? Math.max(0, aboveReserve(number)) : 0;
+        }
+        return sum;
+    }
+
     long unusedReserves() {
         if (reservedBytes == 0) {
             return 0;

@@ -16,6 +16,7 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.MemoryGroups;
 import io.granary.slots.types.ExpiredElements;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class KeyRemover implements AutoCloseable {
     private final GroupGuard groups;
     private final Keyspace keyspace;
     private final NodeCondition condition;
+    private final UnitLog log;
     private final Clock clock;
     private final RandomGenerator random;
     private final UnitBatch deletes = new UnitBatch(DELETES_PER_APPEND);
@@ -62,6 +64,9 @@ public final class KeyRemover implements AutoCloseable {
     private long endNanos;
     private long nowMs;
     private boolean stalled;
+    /** While {@link #evict} runs: the size that the data have to reach, and the keys that must stay. */
+    private long targetBytes;
+    private @Nullable LongPredicate spared;
 
     KeyRemover(
             MemoryGuard guard, Keyspace keyspace, NodeCondition condition, Clock clock, RandomGenerator random, UnitLog log,
@@ -70,6 +75,7 @@ public final class KeyRemover implements AutoCloseable {
         this.groups = guard.groups();
         this.keyspace = keyspace;
         this.condition = condition;
+        this.log = log;
         this.clock = clock;
         this.random = random;
         evicted = new BatchedDeletes(log, configuration.flag("lazyfree-lazy-eviction"), deletes);
@@ -86,6 +92,7 @@ public final class KeyRemover implements AutoCloseable {
      */
     public @Nullable CommandException refusal(long written) {
         stalled = false;
+        guard.reviewHold();
         if (guard.freeBytes(written) >= 0) {
             return null;
         }
@@ -110,7 +117,7 @@ public final class KeyRemover implements AutoCloseable {
             }
             aboveReserve |= groups.aboveReserve(number) >= 0;
         }
-        return aboveReserve && guard.freeBytes() < 0 && !limit(MemoryGroups.ANY).makeRoom() ? guard.full() : null;
+        return aboveReserve && guard.freeBytes() < 0 && !limit(MemoryGroups.ANY).makeRoom() && !guard.endHold() ? guard.full() : null;
     }
 
     /**
@@ -132,6 +139,20 @@ public final class KeyRemover implements AutoCloseable {
             }
         }
         return more;
+    }
+
+    /** Removes keys for a moment, up to so many bytes, although no limit is exceeded. Returns false if no key may be removed. */
+    boolean evict(long bytes, LongPredicate sparedKeys) {
+        targetBytes = keyspace.usedMemory() - bytes;
+        spared = sparedKeys;
+        try {
+            begin(SLICE_NANOS);
+            Limit limit = limit(MemoryGroups.ANY);
+            return limit.makeRoom() && !limit.onlyBlessed;
+        } finally {
+            spared = null;
+            log.wake();
+        }
     }
 
     /** Removes expired keys and elements for at most about this time. Returns whether many are left. */
@@ -157,7 +178,10 @@ public final class KeyRemover implements AutoCloseable {
     }
 
     private long freeBytes(int number) {
-        return number == MemoryGroups.ANY ? guard.freeBytes() : groups.freeBytes(number);
+        if (number != MemoryGroups.ANY) {
+            return groups.freeBytes(number);
+        }
+        return spared == null ? guard.freeBytes() : targetBytes - keyspace.usedMemory();
     }
 
     private Limit limit(int number) {
@@ -264,10 +288,13 @@ public final class KeyRemover implements AutoCloseable {
             if (eviction.settings() != shared.settings()) {
                 eviction = newEviction();
             }
+            eviction.spare(spared);
             boolean room = eviction.makeRoom(bytes, nowMs, random, outOfTime, evicted);
             onlyBlessed = !room && eviction.leftOnlyBlessed();
             evictionBlocked = eviction.isBlocked();
-            shared.ended(!room, onlyBlessed);
+            if (spared == null) {
+                shared.ended(!room, onlyBlessed);
+            }
             return room;
         }
 
@@ -275,14 +302,14 @@ public final class KeyRemover implements AutoCloseable {
         private boolean evictFromLargest() {
             long exhausted = 0;
             boolean blessed = false;
-            while (guard.freeBytes() < 0) {
+            while (excess.getAsLong() > 0) {
                 int largest = groups.largest(exhausted);
                 if (largest == 0) {
                     onlyBlessed = blessed;
                     return false;
                 }
                 long kept = Math.max(0, groups.aboveReserve(largest) - STEP_BYTES);
-                LongSupplier step = () -> Math.min(-guard.freeBytes(), groups.aboveReserve(largest) - kept);
+                LongSupplier step = () -> Math.min(excess.getAsLong(), groups.aboveReserve(largest) - kept);
                 if (!limit(largest).evict(step)) {
                     exhausted |= 1L << largest;
                     blessed |= limit(largest).onlyBlessed;

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -67,6 +68,7 @@ public final class MemoryGuard implements AutoCloseable {
 
     private final MemoryBudget budget;
     private final DataCeiling ceiling;
+    private final DataHold hold;
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final GroupEviction eviction = new GroupEviction();
@@ -94,6 +96,7 @@ public final class MemoryGuard implements AutoCloseable {
         this.condition = condition;
         budget = condition.budget();
         ceiling = new DataCeiling(budget);
+        hold = new DataHold(budget, clock);
         limit = configuration.number("maxmemory");
         this.limitMax = limitMax;
         policy = configuration.choice("maxmemory-policy");
@@ -127,6 +130,7 @@ public final class MemoryGuard implements AutoCloseable {
         // in this order, so that the size is not that of a load which has just ended
         boolean applies = !condition.loading() && !condition.replica();
         ceiling.follow(takenBytes(), limit.value(), applies);
+        hold.follow(takenBytes());
         tellWriters();
     }
 
@@ -217,7 +221,7 @@ public final class MemoryGuard implements AutoCloseable {
      * @param written the numbers of the groups with keys that the write may change, as bits
      */
     public long freeBytes(long written) {
-        long free = ceiling.isClosed() ? -1 : freeBelowBoth();
+        long free = ceiling.isClosed() ? -1 : freeBelow(hold.bytes());
         for (long left = written; left != 0; left &= left - 1) {
             free = Math.min(free, groups.freeBytes(Long.numberOfTrailingZeros(left)));
         }
@@ -226,12 +230,16 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** As the method above, for the limit of the node at which it evicts keys. */
     long freeBytes() {
-        return limit.value() == 0 ? Long.MAX_VALUE : freeBelowBoth();
+        return limit.value() == 0 ? Long.MAX_VALUE : freeBelow(hold.bytes());
     }
 
     /** The free bytes below {@code maxmemory} and the ceiling. */
     private long freeBelowBoth() {
-        long most = Math.min(maxmemoryBytes(), ceiling.bytes());
+        return freeBelow(Long.MAX_VALUE);
+    }
+
+    private long freeBelow(long furtherLimit) {
+        long most = Math.min(Math.min(maxmemoryBytes(), ceiling.bytes()), furtherLimit);
         return most == Long.MAX_VALUE ? most : most - takenBytes();
     }
 
@@ -326,6 +334,46 @@ public final class MemoryGuard implements AutoCloseable {
         } finally {
             ownTurn.unlock();
         }
+    }
+
+    // ---- for claims ----
+
+    /** Whether this node evicts keys when it is full. */
+    boolean isCache() {
+        return !(condition.replica() && ignoredByReplicas.value()) && evictableBytes() > 0;
+    }
+
+    /** An upper bound of the bytes of the keys that may be evicted. */
+    long evictableBytes() {
+        if (limit.value() == 0 || importMode.value()) {
+            return 0;
+        }
+        return groups.active() ? groups.evictableBytes() : evictsNothing() ? 0 : keyspace.usedMemory();
+    }
+
+    /** Lets writes evict as much as they add, for a while: see {@link DataHold}. */
+    void holdData() {
+        hold.renew(takenBytes());
+    }
+
+    /** Raises the {@link DataHold} if memory has become unused since the last review, so that a write evicts no key in vain. */
+    void reviewHold() {
+        if (hold.bytes() != Long.MAX_VALUE) {
+            budget.recount();
+            hold.follow(takenBytes());
+        }
+    }
+
+    /** Ends the {@link DataHold}, because no key is left to evict. Returns whether only the hold was exceeded. */
+    boolean endHold() {
+        return hold.end() && freeBytes() >= 0;
+    }
+
+    /** Evicts keys for a moment, up to so many bytes. Returns false if no key may be evicted. */
+    boolean evict(long bytes, LongPredicate spared) {
+        boolean found = tryRemoving(remover -> remover.evict(bytes, spared));
+        holdData();
+        return found;
     }
 
     /** Reports the limits at which this primary refuses writes, or is about to. A cache that evicts keys has no problem. */

@@ -20,6 +20,7 @@ import io.granary.resp.RequestDecoder;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.memory.AllocationGate;
+import io.granary.slots.memory.Spill;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -150,6 +151,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     @Override
     public ReplyBatch answers() {
         return answers;
+    }
+
+    @Override
+    public @Nullable Spill openSpill(long bytes) {
+        return services.spills().openForClient(bytes);
     }
 
     /** Reports changes that no command has made, such as expired keys, to blocked clients and replicas. On this event loop only. */

@@ -62,7 +62,7 @@ final class DryRun extends AllocationGate {
         };
         call.countNoLookups();
         replies.watch(bytes -> {
-            if (bytes > budget.limit().bytes() - budget.ledger().bytes(MemoryPart.DATA)) {
+            if (bytes > budget.limit().bytes() - budget.ledger().bytes(MemoryPart.DATA) + budget.claims().releasableBytes()) {
                 tooLarge = true;
                 throw Errors.BEYOND_LIMIT;
             }
@@ -114,7 +114,10 @@ final class DryRun extends AllocationGate {
     @Override
     public boolean refuses(Use use, long bytes) {
         bufferBytes = Math.max(bufferBytes, bytes);
-        tooLarge |= !outer.memory().fits(bytes);
+        if (!outer.memory().fits(bytes)) {
+            tooLarge = true;
+            outer.memory().noteLack(replies.size() + bytes);
+        }
         return tooLarge && (!searches || use == Use.JAVA_HEAP);
     }
 }

@@ -188,7 +188,9 @@ final class Execution {
             time.lap();
             return true;
         } catch (StepEndedException _) {
-            client(caller).suspension().letOthersRun();
+            if (!client(caller).suspension().awaitsMemory()) {
+                client(caller).suspension().letOthersRun();
+            }
             return false;
         }
         if (outcome == Outcome.BUSY) {

@@ -62,11 +62,21 @@ final class Forecast {
 
     /** The need of a command; 0 if it surely fits. */
     long ofCommand(Command<NodeCall> write, Request its, int inDatabase, int inSlot) {
-        command = write;
+        select(write, its, inDatabase, inSlot);
+        return fits(need(false)) ? 0 : need(true);
+    }
+
+    /** The measured need of a command that only reads. */
+    long ofRead(Command<NodeCall> read, Request its, int inDatabase, int inSlot) {
+        select(read, its, inDatabase, inSlot);
+        return readItself();
+    }
+
+    private void select(Command<NodeCall> next, Request its, int inDatabase, int inSlot) {
+        command = next;
         request = its;
         database = inDatabase;
         slot = inSlot;
-        return fits(need(false)) ? 0 : need(true);
     }
 
     /**

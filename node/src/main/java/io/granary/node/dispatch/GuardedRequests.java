@@ -112,6 +112,9 @@ final class GuardedRequests {
         if (!session.transaction().broken() && session.registry().refusesRequest(session, session.transaction().bytes())) {
             return refusals.reject(session, unit, Errors.BEYOND_LIMIT, false);
         }
+        if (session.suspension().awaitsMemory()) {
+            return false;
+        }
         if (!admission.queue(session, unit, reply)) {
             session.registry().inputTooLong(session);
             session.close();

@@ -167,10 +167,10 @@ final class LockedExecution {
         long errors = reply.errors();
         long inside = errorsInside;
         boolean writes = command.is(CommandFlag.WRITE);
+        int database = call.caller().database();
+        int its = slot >= 0 ? slot : services.keyspace().numbers().homeSlot(database);
         memory.enter();
         try {
-            int database = call.caller().database();
-            int its = slot >= 0 ? slot : services.keyspace().numbers().homeSlot(database);
             call.begin(request, database, its, nowMs, command.firstKey(), unit.hash());
             call.checkKeysOf(command);
             call.writes(writes);
@@ -189,6 +189,10 @@ final class LockedExecution {
             } finally {
                 memory.endBody();
             }
+            if (memory.hasLacked() && (unit.isTransaction() || command.is(CommandFlag.RUNS_SCRIPT)) && memory.startsOver()) {
+                // a script has caught the refusal, or a transaction has it among its replies
+                throw StepEndedException.INSTANCE;
+            }
             call.followUps().run(call.caller(), command, request, true, addedIn);
             call.noteReads(command);
             if (writes) {
@@ -199,17 +203,17 @@ final class LockedExecution {
             }
             return true;
         } catch (CommandException e) {
+            refuse(mark, e.text());
+        } catch (HeldLongException busy) {
+            refuse(mark, String.valueOf(busy.getMessage()));
+        } catch (ReplyTooLongException end) {
             replies.rewind(mark);
-            refusals.error(e.text());
-        } catch (HeldLongException | ReplyTooLongException end) {
-            replies.rewind(mark);
-            refusals.error(String.valueOf(end.getMessage()));
+            memory.measureReply(command, its);
+            refuse(mark, String.valueOf(end.getMessage()));
         } catch (MemoryExhaustedException _) {
-            replies.rewind(mark);
-            refusals.error((memory.wasRefused() ? Errors.BEYOND_LIMIT : Errors.OUT_OF_MEMORY).text());
+            refuse(mark, (memory.wasRefused() ? Errors.BEYOND_LIMIT : Errors.OUT_OF_MEMORY).text());
         } catch (ArgumentTooLongException _) {
-            replies.rewind(mark);
-            refusals.error("ERR an argument is longer than this command takes");
+            refuse(mark, "ERR an argument is longer than this command takes");
         } catch (StepEndedException pause) {
             replies.rewind(mark);
             if (writes) {
@@ -222,6 +226,15 @@ final class LockedExecution {
             memory.leave();
         }
         return false;
+    }
+
+    /** Replaces the reply by an error, unless the unit starts over. */
+    private void refuse(long mark, String error) {
+        replies.rewind(mark);
+        if (memory.startsOver()) {
+            throw StepEndedException.INSTANCE;
+        }
+        refusals.error(error);
     }
 
     /** What to throw after a fault in a body: an error for the client if a read has met a damaged value, and otherwise the fault. */

@@ -19,6 +19,8 @@ import io.granary.slots.command.ReplyTooLongException;
 import io.granary.slots.keyspace.JavaHeap;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.AllocationGate;
+import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps the running {@link Unit} of a client within the memory limit: it is refused before its first write, or runs to its end.
  *
  * <ol>
- * <li>Until the first write, the allocators refuse what would need the reserve. Nothing has changed, so the whole unit can fail.
+ * <li>Until the first write, the allocators refuse what would need the reserve. Nothing has changed, so the whole unit can fail. In a
+ *     cache, it {@linkplain #startsOver starts over} instead, after keys were evicted for it.
  * <li>At the first write, the unit reserves what its {@link Forecast} predicts, or is refused.
  * <li>From then on, its effects and replies are spilled to disk, and the rest may take the reserve. Only if its own growth exceeds the
  *     reserve does it end with an error, which PROBLEMS reports.
@@ -58,6 +61,9 @@ public final class UnitMemory extends AllocationGate {
     private static final long RESERVE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RESERVE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** So many keys of a unit are protected from the eviction that it waits for. */
+    private static final int SPARED_KEYS_MAX = 1024;
+
     private final NodeCall call;
     private final DispatchServices services;
     private final MemoryBudget budget;
@@ -80,6 +86,11 @@ public final class UnitMemory extends AllocationGate {
     private boolean changedData;
     private boolean refused;
     private long refusals;
+    /** The free memory that the unit has first lacked; 0 if it has lacked none. */
+    private long lackedBytes;
+    private boolean startsOver;
+    /** Whether the unit has used up state that a second attempt would need, although it has not written. */
+    private boolean unrepeatable;
     private boolean waitedInVain;
     private boolean reclaimed;
     /** Whether the latest command has allocated a long buffer. */
@@ -142,6 +153,9 @@ public final class UnitMemory extends AllocationGate {
         waitedInVain = false;
         reclaimed = false;
         refusals = 0;
+        lackedBytes = 0;
+        startsOver = false;
+        unrepeatable = false;
         refused = false;
         ofScript = null;
         reservedBytes = 0;
@@ -183,6 +197,7 @@ public final class UnitMemory extends AllocationGate {
         dirty = true;
         refused = false;
         interruptible = false;
+        unrepeatable |= command.group() == Group.SEARCH && command.fullName().startsWith("ft.cursor");
         grantedPartBytes = LARGE_BYTES;
         ofScript = inner.isOfScript() ? inner : null;
         if (command.is(CommandFlag.WRITE) && budget.isLimited()) {
@@ -220,6 +235,77 @@ public final class UnitMemory extends AllocationGate {
         return forMemory;
     }
 
+    // ---- eviction ----
+
+    /** Whether a lack of memory before the first effect would let the unit start over. */
+    private boolean mayStartOver() {
+        // a suspended script has given up its request, and a woken client's command runs on another event loop
+        return applies() && !unrepeatable && !call.isOfWokenClient() && call.caller() instanceof ClientSession client
+                && client.suspension().blocked() == null && !client.repeats() && budget.claims().arePossible();
+    }
+
+    /** Whether a transaction may start over, and therefore has to watch its keys until it ends. */
+    public boolean keepsWatches() {
+        dirty = true;
+        unrepeatable = !mayStartOver();
+        return !unrepeatable;
+    }
+
+    /** Whether {@link #startsOver} may return true. */
+    boolean hasLacked() {
+        return lackedBytes > 0 || startsOver;
+    }
+
+    /** Called when a command ends. Returns whether its unit has to be dropped, because the client waits for memory and then repeats it. */
+    public boolean startsOver() {
+        return (lackedBytes > 0 && depth == 1 && awaitMemory()) || startsOver;
+    }
+
+    private boolean awaitMemory() {
+        long bytes = lackedBytes;
+        lackedBytes = 0;
+        startsOver = !wrote && call.changes() == 0 && !call.request().is(0, "FT.CURSOR") && mayStartOver()
+                && call.session().suspension().awaitMemory(budget.claims(), bytes, keysOfUnit());
+        return startsOver;
+    }
+
+    private Set<Long> keysOfUnit() {
+        Set<Long> hashes = new HashSet<>();
+        CommandQueue.Visitor<NodeCall> collector = (command, request) -> command.keys(request, (key, _) -> {
+            if (hashes.size() < SPARED_KEYS_MAX) {
+                hashes.add(services.keyspace().hash(request.bytes(), request.offset(key), request.length(key)));
+            }
+        });
+        if (call.caller().transaction().open()) {
+            call.caller().transaction().queue().forEach(services.table(), new Request(), collector);
+        } else {
+            collector.visit(Objects.requireNonNull(services.table().find(call.request())), call.request());
+        }
+        return hashes;
+    }
+
+    /** Notes that the unit needs so many bytes of free memory. Later needs may be mere consequences of the first one. */
+    void noteLack(long bytes) {
+        dirty = true;
+        lackedBytes = lackedBytes == 0 ? Math.max(1, bytes) : lackedBytes;
+    }
+
+    /**
+     * Measures the whole reply of a read that has been ended for its length. So a cache evicts once for it, and not at all if the reply can
+     * never fit or exceeds a limit of the client.
+     */
+    void measureReply(Command<NodeCall> command, int slot) {
+        if (lackedBytes == 0 || wrote || !Demands.isPlainRead(command) || !mayStartOver()) {
+            return;
+        }
+        NodeCall running = running();
+        lackedBytes = 0;
+        long bytes = forecast().ofRead(command, running.request(), running.database(), slot);
+        if (lackedBytes == 0 && !(ofScript == null && call.session().endsIfSlow(bytes, true))) {
+            noteLack(call.reply().buffer().size() + (ofScript == null ? bytes : bytes * COPIES_IN_SCRIPT) + REPLY_STEP_BYTES);
+        }
+    }
+
     // ---- transactions and scripts ----
 
     /** Refuses a transaction unless there is memory for its commands from an index on. The earlier ones have only read. */
@@ -237,6 +323,10 @@ public final class UnitMemory extends AllocationGate {
      */
     public void admitScript(long heldBytes, boolean mayAdd) {
         if (applies()) {
+            if (lackedBytes > 0 && mayStartOver()) {
+                // the script has caught an error that it would not get after an eviction
+                throw Errors.BEYOND_LIMIT;
+            }
             if (mayAdd) {
                 requireOverdraft();
             }
@@ -315,6 +405,7 @@ public final class UnitMemory extends AllocationGate {
 
     private void requireOverdraft() {
         if (services.overdraft().isExhausted()) {
+            noteLack(budget.limit().keptBytes());
             noteRefusal();
             throw Errors.BEYOND_LIMIT;
         }
@@ -452,6 +543,7 @@ public final class UnitMemory extends AllocationGate {
     private boolean lacks(long bytes, boolean collectFirst) {
         boolean lacks = (!collectFirst || reclaimFor(bytes)) && !fits(bytes);
         if (lacks) {
+            noteLack(bytes + unseenBytes());
             noteRefusal();
         }
         return lacks;

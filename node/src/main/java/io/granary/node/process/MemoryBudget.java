@@ -32,6 +32,7 @@ public final class MemoryBudget {
     private final MemoryLedger ledger;
     private final DataSizing sizing;
     private final MemoryReport report;
+    private final MemoryClaims claims;
     private final AtomicLong reservedBytes = new AtomicLong();
     private volatile MemoryPressure pressure = MemoryPressure.NONE;
     /** Whether garbage may have caused a refusal since the last release. */
@@ -47,6 +48,7 @@ public final class MemoryBudget {
         ledger = new MemoryLedger(limit, meter, clock);
         sizing = new DataSizing(configuration, limit, ledger, clock.nanos());
         report = new MemoryReport(limit, ledger, clock);
+        claims = new MemoryClaims(this, clock);
         configuration.number("memory-limit").onChange(this::applyLimit);
         applyLimit();
     }
@@ -70,6 +72,10 @@ public final class MemoryBudget {
 
     public MemoryReport report() {
         return report;
+    }
+
+    public MemoryClaims claims() {
+        return claims;
     }
 
     // ---- reads of a field ----
@@ -114,13 +120,14 @@ public final class MemoryBudget {
         return free == Long.MAX_VALUE ? free : free - limit.reserveBytes();
     }
 
-    /** Whether the caller has to refuse a request that needs so many further bytes. */
+    /** Whether so many further bytes do not fit now. The caller opens a {@link MemoryClaim}, or refuses its request. */
     public boolean refuses(long bytes) {
         if (!isLimited() || hasRoom(bytes + reservedBytes.get(), false)) {
             return false;
         }
         reclaimDue = true;
-        return noted(true);
+        noted(!claims.arePossible());
+        return true;
     }
 
     /** As {@link #refuses}, for work that has to finish. It may take the reserve, except for a rest that keeps the process alive. */
@@ -141,6 +148,10 @@ public final class MemoryBudget {
         reservedBytes.addAndGet(bytes);
     }
 
+    long reservedBytes() {
+        return reservedBytes.get();
+    }
+
     /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first. */
     public boolean mustGiveWay(MemoryPart part, long heldBytes) {
         return isLimited() && heldBytes > limit.keptBytes() && !hasRoom(0, false)
@@ -149,7 +160,8 @@ public final class MemoryBudget {
 
     /** Whether the node or its machine needs the memory that is kept only as a precaution. */
     public boolean isLow() {
-        return pressure.reaches(MemoryPressure.LOW) || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
+        return pressure.reaches(MemoryPressure.LOW) || claims.waitingBytes() > 0
+                || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
     }
 
     // ---- calls that may cause a GC pause ----

@@ -27,7 +27,7 @@ public final class MemoryReport {
         splitNanos = abortedNanos;
     }
 
-    void noteRefusal() {
+    public void noteRefusal() {
         refusedNanos = clock.nanos();
     }
 

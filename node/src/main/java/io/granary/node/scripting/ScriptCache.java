@@ -2,6 +2,8 @@ package io.granary.node.scripting;
 
 import io.granary.lua.LuaString;
 import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.AllocationGate;
 import java.util.LinkedHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +114,10 @@ public final class ScriptCache {
         if (!loaded.contains(script.name())) {
             if (loaded.bytes() + script.text().length() > LOADED_BYTES_MAX) {
                 throw Errors.err("loaded scripts may take " + LOADED_BYTES_MAX + " bytes. SCRIPT FLUSH forgets all of them");
+            }
+            // a few scripts work under any pressure, because workers need them to drain a queue
+            if (loaded.bytes() > 2 * AllocationGate.LARGE_BYTES && JavaHeap.exceedsBudget(AllocationGate.LARGE_BYTES, false)) {
+                throw Errors.BEYOND_LIMIT;
             }
             loaded.add(script.name(), script.text().bytes());
             evaluated.remove(script.name());

@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.process.MemoryPressure;
 import io.granary.node.spool.Spool;
@@ -19,17 +20,19 @@ import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Copies of records that a snapshot has read but not encoded yet. They are copied under the locks of their slots, and encoded without
  * a lock.
  *
  * <p>The snapshot thread copies into its own block. This block is small enough to stay in the processor's cache until the same thread
- * encodes it. Writers copy a record before they change it, into blocks that they share. They cannot wait, so the snapshot thread
+ * encodes it. Writers copy a record before they change it, into blocks that they share. The snapshot thread
  * encodes their copies before it reads more records. So the copies take as much memory as writers change during one step of the
  * snapshot and the transfer to its sink. They never take more than all data at the moment of the snapshot, because each record is
- * copied once. The blocks do not count as {@code used_memory}. If the node lacks memory, they go to disk ({@link Spool}). Old parts of
- * large values cannot, so writers slow down for them. If neither helps, the snapshot fails.
+ * copied once. The blocks do not count as {@code used_memory}. If the node lacks memory, they go to disk ({@link Spool}), and near the
+ * reserve a writer waits for that under its lock: one deletion can copy a million records. Old parts of large values cannot go to disk, so
+ * writers slow down for them. If neither helps, the snapshot fails.
  *
  * <pre>
  * a copy: expiry (8) value length (4) key length (4) access clock (3) type and encoding (1) database (4) limit (8) key value,
@@ -42,6 +45,9 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
 
     /** No event reports that old parts of large values pile up, so they are checked at this interval. */
     private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** Writers wait so long for a disk that takes no copy. */
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long POLL_NANOS = 100_000;
     private static final int WRITTEN_BYTES = 64 * 1024;
     /** A longer string is read where it is stored. */
     private static final int STRING_BYTES_MAX = 1 << 20;
@@ -70,6 +76,8 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
 
     private volatile long bytes;
     private long bytesMost;
+    /** When copies have last left the memory, or were few. */
+    private volatile long drainedNanos;
     private volatile boolean writersWait;
     private volatile boolean closed;
     private final AtomicReference<String> failure = new AtomicReference<>();
@@ -112,6 +120,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
         walker = Thread.currentThread();
         walked = block(Pace.Purpose.SNAPSHOT.turnBytesMax);
         spool = services.spools().open(this);
+        drainedNanos = services.clock().nanos();
         watch();
     }
 
@@ -124,8 +133,29 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     }
 
     private void giveWayIfNeeded() {
-        if (services.spools().budget().mustGiveWay(MemoryPart.SNAPSHOT, bytes + fixedBytes())) {
+        if (services.spools().budget().mustGiveWay(MemoryPart.SNAPSHOT, (drains() ? 0 : bytes) + fixedBytes())) {
             giveWay();
+        }
+    }
+
+    /** Whether the copies are few, or on their way to disk. */
+    private boolean drains() {
+        return !isLong() || (spool.hasDisk() && services.clock().nanos() - drainedNanos < STALL_NANOS);
+    }
+
+    private boolean isLong() {
+        return bytes > services.spools().budget().limit().keptBytes() / 4 * 3;
+    }
+
+    private void awaitSpool() {
+        MemoryBudget budget = services.spools().budget();
+        if (!isLong()) {
+            drainedNanos = services.clock().nanos();
+            return;
+        }
+        while (isLong() && failure.get() == null && drains() && budget.roomBytes() < budget.limit().keptBytes()) {
+            spool.check();
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
@@ -184,6 +214,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
         }
         if (bytes > before && Thread.currentThread() != walker) {
             spool.check();
+            awaitSpool();
             // the budget may take long to answer, and a slot is locked
             if (services.spools().budget().pressure() == MemoryPressure.FULL) {
                 giveWayIfNeeded();
@@ -367,6 +398,7 @@ final class RecordCopies implements SnapshotVisitor, Spool.Source, AutoCloseable
     private synchronized void free(Block block) {
         heap.free(block.start);
         bytes -= block.bytes;
+        drainedNanos = services.clock().nanos();
     }
 
     /** The most memory that the copies have taken at a time, in bytes. */

@@ -102,7 +102,8 @@ public final class Spool implements AutoCloseable {
         }
     }
 
-    private boolean hasDisk() {
+    /** Whether blocks can go to disk. */
+    public boolean hasDisk() {
         return !closed && diskBytes < source.diskBytesMax() && spools.hasDisk();
     }
 

@@ -108,7 +108,8 @@ public final class Spools implements AutoCloseable {
     // ---- for the spools ----
 
     boolean lacksMemoryFor(long bytes) {
-        return budget.isLimited() && bytes > smallBytes() && (bytes > budget.knownRoomBytes() / ROOM_DIVISOR || isMemoryLow());
+        return budget.isLimited() && bytes > smallBytes()
+                && (bytes > (budget.knownRoomBytes() - budget.claims().waitingBytes()) / ROOM_DIVISOR || isMemoryLow());
     }
 
     void grown(long bytes, long addedBytes) {

@@ -3,6 +3,8 @@ package io.granary.node.tracking;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.config.LongSetting;
+import io.granary.node.process.MemoryBudget;
+import io.granary.node.process.MemoryPressure;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.KeyEventListener;
 import io.granary.slots.keyspace.Keyspace;
@@ -30,17 +32,26 @@ public final class Tracking implements KeyEventListener {
 
     private static final int FORGOTTEN_IN_A_TICK = 10_000;
 
+    /** The memory is checked again after the table has changed by about so many bytes. */
+    private static final long CHECK_BYTES = 64 << 10;
+
     private final Keyspace keyspace;
+    private final MemoryBudget budget;
     private final ClientRegistry registry;
     private final LongSetting keysMax;
     private final TrackingTable table;
     private final Broadcasts broadcasts;
     private final AtomicLong pendingBytes = new AtomicLong();
     private final long pendingBytesMax;
+    /** Threads may lose each other's updates, which only delays a check. */
+    private long uncheckedBytes;
+    /** Whether the table has to shrink, because the process has no memory for it. */
+    private volatile boolean yields;
     private int clients;
 
-    public Tracking(Keyspace keyspace, ClientRegistry registry, LongSetting keysMax) {
+    public Tracking(Keyspace keyspace, ClientRegistry registry, LongSetting keysMax, MemoryBudget budget) {
         this.keyspace = keyspace;
+        this.budget = budget;
         this.registry = registry;
         this.keysMax = keysMax;
         pendingBytesMax = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
@@ -124,34 +135,59 @@ public final class Tracking implements KeyEventListener {
         MemorySegment bytes = call.request().bytes();
         int offset = call.request().offset(argument);
         int length = call.request().length(argument);
-        try {
-            table.add(call.store().slot(), bytes, offset, length, client.session().id());
-        } catch (MemoryExhaustedException _) {
-            // There is no memory to record this read, so the client would not learn of a change. It is told to drop the key at
-            // once.
+        noteChange(length);
+        if (yields || !add(call.store().slot(), bytes, offset, length, client)) {
+            // There is no memory to record this read, so the client would not learn of a change. It is told to drop the key at once.
             client.tell(List.of(bytes.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)));
         }
     }
 
-    /** Drops keys if the table has more than {@code tracking-table-max-keys}, and tells their readers. */
+    private boolean add(int slot, MemorySegment key, int offset, int length, TrackedClient client) {
+        try {
+            table.add(slot, key, offset, length, client.session().id());
+            return true;
+        } catch (MemoryExhaustedException _) {
+            return false;
+        }
+    }
+
+    private void noteChange(int keyLength) {
+        uncheckedBytes += keyLength + TrackingTable.ENTRY_BYTES;
+        if (uncheckedBytes >= CHECK_BYTES) {
+            checkMemory();
+        }
+    }
+
+    /** The table counts as data, but reads let it grow beyond {@code maxmemory}. Data alone must not keep clients from caching. */
+    private void checkMemory() {
+        uncheckedBytes = 0;
+        yields = budget.isLimited() && table.bytes() > budget.limit().keptBytes() / 2
+                && (budget.recount().reaches(MemoryPressure.SHORT) || keyspace.usedMemory() > budget.sizing().dataBytesMax());
+    }
+
+    /** Drops keys if the table has more than {@code tracking-table-max-keys} or lacks memory, and tells their readers. */
     void limit() {
         limit(FORGOTTEN_AT_ONCE);
     }
 
     /** Like {@link #limit}. Called regularly. */
     public void tick() {
+        checkMemory();
         limit(FORGOTTEN_IN_A_TICK);
     }
 
     /** Whether the table has too many keys. */
     public boolean isOverLimit() {
         long most = keysMax.value();
-        return most > 0 && table.keys() > most;
+        return yields || (most > 0 && table.keys() > most);
     }
 
     private void limit(int forgottenMax) {
         for (int i = 0; i < forgottenMax && isOverLimit(); i++) {
-            table.removeAny(ThreadLocalRandom.current(), (key, readers) -> tell(readers, List.of(key), null));
+            table.removeAny(ThreadLocalRandom.current(), (key, readers) -> {
+                tell(readers, List.of(key), null);
+                noteChange(key.length);
+            });
         }
     }
 

@@ -12,6 +12,7 @@ import io.granary.slots.keyspace.ValueType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
 /**
@@ -23,6 +24,9 @@ import java.util.random.RandomGenerator;
  * share a store, because fewer stores stay in the processor's cache.
  */
 final class TrackingTable {
+    /** What an entry takes beside its key and its clients, approximately. */
+    static final int ENTRY_BYTES = 24;
+
     private static final ValueLayout.OfLong ID = ValueLayout.JAVA_LONG_UNALIGNED;
     private static final int ID_BYTES = Long.BYTES;
     private static final long[] NO_CLIENTS = {};
@@ -30,6 +34,7 @@ final class TrackingTable {
     private final Keyspace keyspace;
     private final AtomicLong keys = new AtomicLong();
     private final AtomicLong items = new AtomicLong();
+    private final LongAdder keyBytes = new LongAdder();
     /** Replaced with all locks held. */
     private volatile Shadow entries;
 
@@ -48,6 +53,11 @@ final class TrackingTable {
         return items.get();
     }
 
+    /** The memory of the table, approximately. */
+    long bytes() {
+        return keyBytes.sum() + keys() * ENTRY_BYTES + items() * ID_BYTES;
+    }
+
     private SlotStore storeOf(int slot) {
         return entries.store(0, slot & (keyspace.stripes() - 1));
     }
@@ -60,6 +70,7 @@ final class TrackingTable {
         if (record == SlotStore.NONE) {
             record = store.insert(key, offset, length, hash, key, offset, 0, Encoding.RAW.kind(ValueType.STRING), -1);
             keys.incrementAndGet();
+            keyBytes.add(length);
         }
         long place = place(store, record, client);
         if (place >= 0) {
@@ -103,6 +114,7 @@ final class TrackingTable {
     private long[] remove(SlotStore store, long record, long hash) {
         long[] clients = new long[(int) (store.valueLength(record) / ID_BYTES)];
         MemorySegment.copy(store.memory(), ID, store.valueOffset(record), clients, 0, clients.length);
+        keyBytes.add(-store.keyLength(record));
         store.remove(record, hash);
         keys.decrementAndGet();
         items.addAndGet(-clients.length);
@@ -152,6 +164,7 @@ final class TrackingTable {
             entries = keyspace.shadow();
             old.discard();
             keys.set(0);
+            keyBytes.reset();
             items.set(0);
         } finally {
             keyspace.unlockAll();

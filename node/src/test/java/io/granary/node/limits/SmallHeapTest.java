@@ -83,6 +83,14 @@ final class SmallHeapTest {
     }
 
     @Test
+    void aDeletionMayHaveAMillionNames() {
+        try (Connection client = node.connect()) {
+            reply(client, "SET", "k", "1");
+            assertThat(client.send("*1000001\r\n$6\r\nunlink\r\n" + "$1\r\nk\r\n".repeat(1_000_000)).frame().text()).isEqualTo("1");
+        }
+    }
+
+    @Test
     void aFullProcessRefusesLargeScriptsAndSearchesButNotSmallOnes() {
         String script = "return #string.rep('x', ARGV[1])";
         try (Connection client = node.connect()) {
@@ -179,9 +187,9 @@ final class SmallHeapTest {
 
     /** The node refuses a request when it reads the number of its arguments. */
     private static String announceKeys(Connection client, long count) {
-        client.send("*" + count + "\r\n");
+        client.send("*" + count + "\r\n$6\r\nEXISTS\r\n");
         if (client.isSilent(100)) {
-            client.send("$6\r\nEXISTS\r\n" + "$1\r\nk\r\n".repeat((int) count - 1));
+            client.send("$1\r\nk\r\n".repeat((int) count - 1));
         }
         return client.frame() instanceof Frame.ErrorFrame error ? error.message() : "";
     }

@@ -42,7 +42,7 @@ class TrackingLocksTest {
         try (Keyspace keyspace = new Keyspace(NativeMemory.reserve(1 << 28, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 16)) {
             Configuration configuration = Configuration.of();
             Tracking tracking = new Tracking(
-                    keyspace, registry(configuration, keyspace), configuration.number("tracking-table-max-keys"));
+                    keyspace, registry(configuration, keyspace), configuration.number("tracking-table-max-keys"), MemoryBudget.unlimited());
             StripeLock lock = keyspace.stripe(3);
             lock.lock();
             Thread clearing = Thread.ofPlatform().start(tracking::clearUnused);

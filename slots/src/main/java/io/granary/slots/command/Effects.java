@@ -1,7 +1,9 @@
 package io.granary.slots.command;
 
+import static io.granary.resp.Segments.getByte;
 import static io.granary.resp.Segments.getInt;
 import static io.granary.resp.Segments.getLong;
+import static io.granary.resp.Segments.getShort;
 import static io.granary.resp.Segments.setByte;
 import static io.granary.resp.Segments.setInt;
 import static io.granary.resp.Segments.setLong;
@@ -72,6 +74,7 @@ public final class Effects implements AutoCloseable {
     /** The longest line with a length: its type character, its digits, and the end of the line. */
     private static final int LENGTH_BYTES_MAX = 1 + IntegerText.BYTES_MAX + 2;
     private static final int END_BYTES = 2;
+    private static final short LINE_END = '\n' << 8 | '\r';
 
     private static final MemorySegment MULTI = constant("*1\r\n$5\r\nMULTI\r\n");
     private static final MemorySegment EXEC = constant("*1\r\n$4\r\nEXEC\r\n");
@@ -254,11 +257,7 @@ public final class Effects implements AutoCloseable {
     public Effects verbatim(int database, Request request) {
         int argc = request.count();
         if (!isCanonical(request)) {
-            request(database, argc);
-            for (int i = 0; i < argc; i++) {
-                arg(request, i);
-            }
-            return this;
+            return request(database, argc).args(request);
         }
         long from = request.offset(0);
         long length = request.offset(argc - 1) + request.length(argc - 1) - from;
@@ -273,6 +272,35 @@ public final class Effects implements AutoCloseable {
         endOfLine();
         count++;
         return this;
+    }
+
+    /** Adds all arguments of a request. It refers to those of a long one at once, even if each is short. */
+    private Effects args(Request request) {
+        if (request.extent() >= REFERRED_BYTES_MIN && !copying && isEncoded(request)) {
+            reserve(LENGTH_BYTES_MAX + END_BYTES);
+            length('$', request.length(0));
+            refer(request.bytes(), request.offset(0), request.extent());
+            endOfLine();
+        } else {
+            for (int i = 0; i < request.count(); i++) {
+                arg(request, i);
+            }
+        }
+        return this;
+    }
+
+    /** As {@link #isCanonical}, for any request. The decoder has checked the lengths, but not the line ends. */
+    private static boolean isEncoded(Request request) {
+        MemorySegment bytes = request.bytes();
+        for (int i = 1; i < request.count(); i++) {
+            long line = (long) request.offset(i - 1) + request.length(i - 1);
+            long digits = request.offset(i) - END_BYTES;
+            if (digits - line != END_BYTES + 1 + Decimal.length(request.length(i)) || getShort(bytes, line) != LINE_END
+                    || getByte(bytes, line + END_BYTES) != '$' || getShort(bytes, digits) != LINE_END) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**

@@ -68,7 +68,7 @@ public final class Compaction {
         return counts;
     }
 
-    /** The bytes that rounds would free, approximately. */
+    /** The bytes that rounds would free, approximately. From any thread. */
     public long wastedBytes() {
         long sum = 0;
         for (int heap = 0; heap < heaps.size(); heap++) {
@@ -78,9 +78,11 @@ public final class Compaction {
     }
 
     private long wastedBytes(int heap) {
-        long spare = Math.max(0, heaps.get(heap).spareBytes() - remainderBytes[heap]);
-        stuckBytes[heap] = Math.min(stuckBytes[heap], spare);
-        return spare - stuckBytes[heap];
+        return Math.max(0, spareBytes(heap) - stuckBytes[heap]);
+    }
+
+    private long spareBytes(int heap) {
+        return Math.max(0, heaps.get(heap).spareBytes() - remainderBytes[heap]);
     }
 
     /** Counts the stuck slabs as waste again, because their cells may be free to move by now. */
@@ -138,6 +140,9 @@ public final class Compaction {
         }
         if (requested.get() > 0) {
             return new Round(requested.decrementAndGet(), true);
+        }
+        for (int heap = 0; heap < heaps.size(); heap++) {
+            stuckBytes[heap] = Math.min(stuckBytes[heap], spareBytes(heap));
         }
         if (wastedBytes() <= toleratedBytes) {
             return null;

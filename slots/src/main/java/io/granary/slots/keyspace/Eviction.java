@@ -2,8 +2,10 @@ package io.granary.slots.keyspace;
 
 import java.lang.foreign.MemorySegment;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Evicts keys to free memory. The order approximates the eviction policy. Each thread has its own instance, and these share nothing.
@@ -54,6 +56,8 @@ public final class Eviction {
     private final HitsScore hits = new HitsScore();
     private final int samplesPerKey;
 
+    private @Nullable LongPredicate spared;
+
     /** The number of evictions for which the next batch takes samples. */
     private int batchKeys = BATCH;
 
@@ -87,6 +91,11 @@ public final class Eviction {
 
     public Settings settings() {
         return settings;
+    }
+
+    /** Sets a test for the hashes of keys that must stay; null for none. */
+    public void spare(@Nullable LongPredicate hashes) {
+        spared = hashes;
     }
 
     /**
@@ -260,7 +269,8 @@ public final class Eviction {
     private boolean mayEvict(SlotStore store, long record) {
         // While keys change their groups, a record may still count for this group although another policy already protects it.
         boolean leaves = group != MemoryGroups.ANY && keyspace.isRegrouping() && store.groupByName(record) != group;
-        if (leaves || !MemoryGroups.covers(group, store.header(record)) || ReservedKeys.contains(store, record)) {
+        if (leaves || !MemoryGroups.covers(group, store.header(record)) || ReservedKeys.contains(store, record)
+                || (spared != null && spared.test(store.hash(record)))) {
             return false;
         }
         if (store.notes().isBlessed(record)) {

@@ -120,7 +120,7 @@ class FullNodeCommandsTest {
         assertThat(unreached).as("commands that need arguments in LargeValue").isEmpty();
     }
 
-    private static List<? extends Command<?>> dataCommands(TestNode embedded) {
+    static List<? extends Command<?>> dataCommands(TestNode embedded) {
         Set<Group> withoutValues = Set.of(Group.SCRIPTING, Group.PUBSUB, Group.TRANSACTIONS, Group.CLUSTER);
         return embedded.node().table().all().stream().filter(command -> command.hasBody() && !withoutValues.contains(command.group()))
                 .filter(command -> command.is(CommandFlag.READONLY) || command.firstKey() > 0 || command.movableKeys())
@@ -276,7 +276,7 @@ class FullNodeCommandsTest {
     private void create(LargeValue value) {
         node.limit(LimitedNode.WIDE_BYTES);
         ask("KEYS *").items().forEach(key -> ask("DEL " + key.text()));
-        value.creation(ORIGINAL, compresses()).gather(Gatherers.windowFixed(100)).forEach(batch -> {
+        value.creation(ORIGINAL, compresses(), LargeValue.BYTES).gather(Gatherers.windowFixed(100)).forEach(batch -> {
             batch.forEach(node.client()::request);
             batch.forEach(request -> assertThat(node.client().frame()).as(request[0]).isNotInstanceOf(Frame.ErrorFrame.class));
         });

@@ -96,20 +96,26 @@ enum LargeValue {
         return isRecord() ? BYTES / elementBytes : 1;
     }
 
-    /** The requests that make the value. */
-    Stream<String[]> creation(String key, boolean compressible) {
+    /** Whether {@link #creation} can give the value any size. */
+    boolean isScalable() {
+        return elementBytes > 0 && !isRecord();
+    }
+
+    /** The requests that make the value, with so many bytes in place of {@link #BYTES}. */
+    Stream<String[]> creation(String key, boolean compressible, int bytes) {
         Random random = new Random(1);
+        int each = elementBytes >= BYTES / 10 ? bytes / (BYTES / elementBytes) : elementBytes;
         return Stream.of(requests.replace("@", key).split("; ", -1))
-                .flatMap(request -> IntStream.range(0, request.contains("$") && !isRecord() ? BYTES / elementBytes : 1).mapToObj(i -> {
+                .flatMap(request -> IntStream.range(0, request.contains("$") && !isRecord() ? bytes / each : 1).mapToObj(i -> {
                     String text = request.replace("#000000", Long.toString(i * 1_000_000L)).replace("#", Integer.toString(i));
                     return Stream.of(text.split(" ", -1))
-                            .map(word -> word.contains("$") ? word.replace("$", element(random, compressible)) : word)
+                            .map(word -> word.contains("$") ? word.replace("$", element(random, compressible, each)) : word)
                             .toArray(String[]::new);
                 }));
     }
 
-    private String element(Random random, boolean compressible) {
-        byte[] bytes = new byte[elementBytes / 4 * 3];
+    private static String element(Random random, boolean compressible, int length) {
+        byte[] bytes = new byte[length / 4 * 3];
         random.nextBytes(bytes);
         if (compressible) {
             Arrays.fill(bytes, bytes.length / RANDOM_DIVISOR, bytes.length, (byte) 0);

@@ -36,14 +36,20 @@ final class LimitedNode implements AutoCloseable {
     private final LimitedGroups groups;
     private final List<String> command;
     private final int port = NodePorts.next();
-    private long limitBytes = WIDE_BYTES;
+    private long limitBytes;
     private Process process;
     private Connection client;
 
     /** @param directives each as {@code name=value} */
     LimitedNode(Path parent, String... directives) throws IOException {
+        this(parent, WIDE_BYTES, directives);
+    }
+
+    /** @param mostBytes the first limit, from which the JVM gets its options. No later one may be higher */
+    LimitedNode(Path parent, long mostBytes, String... directives) throws IOException {
+        limitBytes = mostBytes;
         directory = Files.createTempDirectory(parent, "node");
-        groups = new LimitedGroups(directory, WIDE_BYTES);
+        groups = new LimitedGroups(directory, mostBytes);
         command = new ArrayList<>(groups.real());
         // A node polls its cgroup only once a second. So it sees a wide one, and learns of the limit from memory-limit.
         command.addAll(groups.imitated());

@@ -20,7 +20,8 @@ class LongElementTest {
             node.takeAllSlots();
             for (LargeValue value : List.of(
                     LargeValue.LONG_ENTRY, LargeValue.LONG_ELEMENT, LargeValue.LONG_FIELD, LargeValue.STRING, LargeValue.LONG_DOCUMENT)) {
-                value.creation(value.name(), false).forEach(request -> assertThat(node.client().ask(request).isError()).isFalse());
+                value.creation(value.name(), false, LargeValue.BYTES)
+                        .forEach(request -> assertThat(node.client().ask(request).isError()).isFalse());
             }
             node.awaitUntil(() -> node.info("memory", "mem_budget_log") + node.info("memory", "mem_budget_gaps") < 16 << 20);
             node.ask("MEMORY PURGE");

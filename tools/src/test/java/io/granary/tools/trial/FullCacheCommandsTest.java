@@ -1,0 +1,241 @@
+package io.granary.tools.trial;
+
+import static io.granary.tools.trial.LargeValue.KEY;
+import static io.granary.tools.trial.LargeValue.TARGET;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.kit.TestNode;
+import io.granary.resp.Frame;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Group;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The oracle of caches: a full cache accepts what an empty one accepts. The requests come from the command table. They run on a
+ * {@link LargeValue} of a twentieth of the memory limit, and also with an argument of this size: alone, in a transaction, and in a script.
+ * Before each request, the cache is filled to its {@code maxmemory} again. The empty cache gets only the requests that the full one has
+ * refused. Both are processes in cgroups.
+ *
+ * <p>{@code -Dgranary.values=LIST,SET} chooses the values.
+ */
+class FullCacheCommandsTest {
+
+    private static final String ORIGINAL = "{k}original";
+    private static final int FILLER_BYTES = 3000;
+    /** Only these keys have an expiry, so the policy evicts no value of the test. */
+    private static final String FILL = "for i = 1, 100 do redis.call('SET', KEYS[1] .. i, ARGV[1], 'EX', 99999) end";
+
+    private enum Form { ALONE, TRANSACTION, SCRIPT }
+
+    @TempDir
+    private Path directory;
+    private final List<String> violations = new ArrayList<>();
+    private long limitBytes;
+    private boolean compresses;
+    private boolean saves;
+    /** The target of MIGRATE. */
+    private TestNode other;
+    private Cache full;
+    private @Nullable Cache empty;
+    private int fills;
+    private int requests;
+    private int evicting;
+
+    @Test
+    @Tag("system")
+    void aFullCacheAcceptsWhatAnEmptyOneAccepts() throws IOException {
+        run(256, false, false, false, List.of(LargeValue.LONG_FIELD));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"256, false, false", "256, true, true", "1024, false, true", "1024, true, false"})
+    @Tag("soak")
+    void aFullCacheAcceptsAllCommands(int limitMb, boolean withCompression, boolean duringSave) throws IOException {
+        run(limitMb, true, withCompression, duringSave, Stream.of(LargeValue.values()).filter(LargeValue::isScalable).toList());
+    }
+
+    private void run(int limitMb, boolean warmsUp, boolean withCompression, boolean duringSave, List<LargeValue> values)
+            throws IOException {
+        limitBytes = (long) limitMb << 20;
+        compresses = withCompression;
+        saves = duringSave;
+        String chosen = System.getProperty("granary.values");
+        try (TestNode embedded = TestNode.start(); Cache cache = new Cache(warmsUp)) {
+            other = embedded;
+            full = cache;
+            for (LargeValue value : chosen == null ? values : Stream.of(chosen.split(",", -1)).map(LargeValue::valueOf).toList()) {
+                long begunNanos = System.nanoTime();
+                for (Command<?> command : FullNodeCommandsTest.dataCommands(embedded)) {
+                    if (value.isFor(command)) {
+                        run(value, command);
+                    }
+                }
+                System.out.printf("%s: %.1f s; %d requests so far, %d with evictions%n", value, (System.nanoTime() - begunNanos) / 1e9,
+                        requests, evicting);
+            }
+            fill();
+            assertThat(full.node.info("memory", "used_memory")).isGreaterThan(full.node.info("memory", "maxmemory") / 100 * 95);
+            if (full.node.spilledBytes() == 0) {
+                // the resident size includes the page cache of a spill, so otherwise only the kernel can judge
+                assertThat(full.node.excessBytes()).isNegative();
+            }
+        } finally {
+            if (empty != null) {
+                empty.close();
+            }
+        }
+        assertThat(violations).isEmpty();
+        assertThat(evicting).isPositive();
+    }
+
+    /** Of each command, the first valid request runs in all forms, and then with a large last argument. */
+    private void run(LargeValue value, Command<?> command) throws IOException {
+        boolean first = true;
+        for (String text : value.requests(command)) {
+            List<String> request = List.of(text.replace(LargeValue.PORT, Integer.toString(other.port())).split(" ", -1));
+            if (!check(value, command, Form.ALONE, request).isError() && first) {
+                first = false;
+                for (Form form : EnumSet.of(Form.TRANSACTION, Form.SCRIPT)) {
+                    check(value, command, form, request);
+                }
+                if (command.is(CommandFlag.WRITE) && request.getLast().equals("1")) {
+                    List<String> enlarged = new ArrayList<>(request);
+                    enlarged.set(request.size() - 1, "z".repeat(valueBytes()));
+                    check(value, command, Form.ALONE, enlarged);
+                }
+            }
+        }
+    }
+
+    private int valueBytes() {
+        return (int) (limitBytes / 20);
+    }
+
+    private Frame check(LargeValue value, Command<?> command, Form form, List<String> request) throws IOException {
+        full.prepare(value);
+        fill();
+        if (saves && full.node.info("persistence", "rdb_bgsave_in_progress") == 0) {
+            full.node.ask("BGSAVE");
+        }
+        long evicted = full.node.info("stats", "evicted_keys");
+        Frame reply = full.send(command, form, request);
+        requests++;
+        evicting += full.node.info("stats", "evicted_keys") > evicted + 100 ? 1 : 0;
+        if (isRefusal(reply)) {
+            empty = empty == null ? new Cache(false) : empty;
+            empty.prepare(value);
+            if (!isRefusal(empty.send(command, form, request))) {
+                String violation = "%s, %s, %.100s: %s".formatted(value, form, String.join(" ", request), reply.text());
+                System.out.println(violation);
+                violations.add(violation);
+            }
+        }
+        return reply;
+    }
+
+    private static boolean isRefusal(Frame reply) {
+        return reply.isError() && reply.text().matches(".*(OOM|MISCONF|memory-limit|not enough memory|LOST).*");
+    }
+
+    /** Writes until the cache evicts for that. */
+    private void fill() {
+        byte[] noise = new byte[FILLER_BYTES / 2];
+        new Random(1).nextBytes(noise);
+        String filler = Base64.getEncoder().encodeToString(noise) + "-".repeat(FILLER_BYTES / 3);
+        long evicted = full.node.info("stats", "evicted_keys");
+        while (full.node.info("memory", "used_memory") < full.node.info("memory", "maxmemory") - 100 * FILLER_BYTES
+                && full.node.info("stats", "evicted_keys") == evicted) {
+            for (int i = 0; i < 4; i++) {
+                assertThat(full.node.client().cli("EVAL", FILL, "1", "{" + fills++ + "}", filler)).isEqualTo("(nil)");
+            }
+        }
+    }
+
+    /** A node, and the value that it has. */
+    private final class Cache implements AutoCloseable {
+
+        private static final Set<Group> CHANGED_BY_READS = Set.of(Group.STREAM, Group.SEARCH);
+
+        final LimitedNode node;
+        private @Nullable LargeValue stored;
+        private boolean changed;
+
+        Cache(boolean warmsUp) throws IOException {
+            node = new LimitedNode(directory, limitBytes, "appendonly=no", "maxmemory=auto", "maxmemory-policy=volatile-lru",
+                    "compression=" + (compresses ? "yes" : "no"), "save=99999 1", "rdb-key-save-delay=200");
+            try {
+                node.start(warmsUp);
+                node.takeAllSlots();
+            } catch (IOException | RuntimeException | Error failure) {
+                node.close();
+                throw failure;
+            }
+        }
+
+        void prepare(LargeValue value) {
+            if (stored != value) {
+                Stream.of("{k}*", "doc*").flatMap(pattern -> node.ask("KEYS " + pattern).items().stream())
+                        .forEach(key -> node.ask("DEL " + key.text()));
+                value.creation(ORIGINAL, compresses, valueBytes()).gather(Gatherers.windowFixed(100)).forEach(batch -> {
+                    batch.forEach(node.client()::request);
+                    batch.forEach(request -> assertThat(node.client().frame()).as(request[0]).isNotInstanceOf(Frame.ErrorFrame.class));
+                });
+            }
+            if (stored != value || changed) {
+                Stream.of("SELECT 1", "DEL " + KEY + " " + TARGET, "SELECT 0", "DEL " + KEY + " " + TARGET).forEach(node::ask);
+                assertThat(node.ask("COPY " + ORIGINAL + " " + KEY)).isNotInstanceOf(Frame.ErrorFrame.class);
+            }
+            stored = value;
+            changed = false;
+        }
+
+        /** Returns the reply of the request, or the error of its unit. */
+        Frame send(Command<?> command, Form form, List<String> request) throws IOException {
+            changed = command.is(CommandFlag.WRITE) || CHANGED_BY_READS.contains(command.group());
+            try (Connection target = other.connect()) {
+                target.ask("FLUSHALL");
+            }
+            try {
+                return switch (form) {
+                    case ALONE -> ask(List.of(), request);
+                    case SCRIPT -> ask(List.of("EVAL", "return redis.call(unpack(ARGV))", "1", KEY), request);
+                    case TRANSACTION -> {
+                        Stream.of("MULTI", "INCR {k}writes").forEach(node::ask);
+                        ask(List.of(), request);
+                        Frame replies = node.ask("EXEC");
+                        yield replies.isError() ? replies : replies.items().getLast();
+                    }
+                };
+            } catch (RuntimeException | AssertionError closed) {
+                node.reconnect();
+                return new Frame.ErrorFrame("LOST " + closed);
+            }
+        }
+
+        private Frame ask(List<String> prefix, List<String> request) {
+            return node.client().ask(Stream.concat(prefix.stream(), request.stream()).toArray(String[]::new));
+        }
+
+        @Override
+        public void close() throws IOException {
+            node.close();
+        }
+    }
+}
