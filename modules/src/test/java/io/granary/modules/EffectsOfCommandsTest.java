@@ -215,7 +215,7 @@ class EffectsOfCommandsTest {
             GEOSEARCHSTORE z g FROMLONLAT 13 38 BYRADIUS 1 km -> GEOSEARCHSTORE z g FROMLONLAT 13 38 BYRADIUS 1 km
             GEORADIUS g 13 38 1 km         ->
             GEORADIUS g 13 38 1 km STORE z -> GEORADIUS g 13 38 1 km STORE z
-            GEORADIUS g 13 38 1 km STOREDIST STORE STORE z -> MULTI; DEL z; ZADD z 3479065152021743 a; EXEC
+            GEORADIUS g 13 38 1 km STOREDIST STORE STORE z -> GEORADIUS g 13 38 1 km STOREDIST STORE STORE z
             ZUNIONSTORE z 1 missing        -> ZUNIONSTORE z 1 missing
             ZUNIONSTORE z 1 missing        ->
             ZRANGESTORE z g 0 0            -> ZRANGESTORE z g 0 0

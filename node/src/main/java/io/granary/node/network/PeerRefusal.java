@@ -12,7 +12,7 @@ public enum PeerRefusal {
     /** Any other error, or a failure without a reply. */
     OTHER;
 
-    /** The reply that stands for {@link #LATER_WRITES}. Replicas of earlier releases look for this text, too. */
+    /** The reply that stands for {@link #LATER_WRITES}. Replicas of the previous release look for this text, too. */
     public static final String LATER_WRITES_ERROR = "NOMASTERLINK This master lacks writes that the replica has";
 
     /** @param error the text of an error reply, with its code and without the minus sign */

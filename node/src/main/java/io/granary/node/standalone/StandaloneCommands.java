@@ -148,7 +148,7 @@ public final class StandaloneCommands {
         }
     }
 
-    /** The number of the server that the client uses. Nodes of the first version know only server 0. */
+    /** The number of the server that the client uses. The first version of the request implies server 0. */
     private static int server(NodeCall call) {
         long version = call.integerArg(VERSION);
         if (version == StandaloneEntrance.FOR_FIRST_SERVER) {

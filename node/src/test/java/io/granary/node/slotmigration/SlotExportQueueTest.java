@@ -8,7 +8,6 @@ import io.granary.modules.json.JsonValue;
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.TextParser;
-import io.granary.modules.json.document.ValueCopy;
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
@@ -224,7 +223,7 @@ class SlotExportQueueTest {
                 DataTypes.KINDS.insert(source.store(0, Slot.of(name)), key, 0, name.length, source.hash(key, 0, name.length),
                         document.segment(), 0, document.length(), Encoding.RAW.kind(ValueType.JSON), -1);
             }
-            assertThat(ValueCopy.hasShortNumbers(document(source, "document " + numbers), 0)).isEqualTo(numbers > 1);
+            assertThat(beginsWithShortNumbers(document(source, "document " + numbers))).isEqualTo(numbers > 1);
         }
         walk();
         RecordImporter arriving = new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
@@ -235,8 +234,12 @@ class SlotExportQueueTest {
         }
         texts.forEach((key, text) -> {
             assertThat(json(document(target, key))).isEqualTo(text);
-            assertThat(ValueCopy.hasShortNumbers(document(target, key), 0)).as(key).isEqualTo(text.length() > 100);
+            assertThat(beginsWithShortNumbers(document(target, key))).as(key).isEqualTo(text.length() > 100);
         });
+    }
+
+    private static boolean beginsWithShortNumbers(Document object) {
+        return object.hasShortNumbers(object.end(object.first(0)));
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.sortedset.SortedSetValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of a command that searches an area. The checks have the same order as in Redis's geo.c. */
@@ -225,14 +224,9 @@ final class GeoQuery {
         return first + 2 * count;
     }
 
-    /**
-     * Whether a replica may not understand the query. Its result is then replicated instead. Redis 7.4 has no polygons, and Granary 0.3.0
-     * takes the argument after each word STORE for a key.
-     */
+    /** Whether the result is replicated instead of the query, because Redis 7.4 has no polygons. */
     boolean isNew() {
-        return corners != null
-                || (form.mayStore
-                        && IntStream.range(form.options, call.argc()).filter(i -> STORE.isKeyword(call.request(), i)).count() > 1);
+        return corners != null;
     }
 
     private void check() {

@@ -161,7 +161,7 @@ public final class GeoSearchCommands {
                 double score = query.storesDistance ? distance(query, matches.score(i)) : matches.score(i);
                 result.put(matches.member(i), score, matches.expiryMs(i));
             }
-            // The distances of older versions and other servers depend on their processors.
+            // The distances of Redis and Valkey depend on their processors.
             if (query.isNew() || (call.recording() && !call.allows(FeatureLevel.V0_6_0))) {
                 result.repeatMembers();
             }

@@ -58,7 +58,7 @@ public final class StreamKind implements ValueKind {
 
     /**
      * Leaves out the times and counts of deliveries, and consumers without pending entries, because a replica may have others. Also leaves
-     * out the pending IDs of deleted entries: the target of a slot move keeps them, but replicas up to 0.4.0 do not.
+     * out the pending IDs of deleted entries, which a replica with files of an old release may lack.
      */
     @Override
     public void digestRest(SlotStore store, long record, ValueDigest digest) {

@@ -2,8 +2,6 @@ package io.granary.tools.cluster;
 
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
-import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.ErrorText;
 import java.io.IOException;
 import java.util.List;
 
@@ -40,11 +38,6 @@ public final class Spreading {
         }
         try (Connection connection = Connection.open(node.address(), access)) {
             connection.call(words);
-        } catch (ErrorReply refused) {
-            // a cluster with a node of an earlier release does not spread its primaries
-            if (!refused.says(ErrorText.UNKNOWN_SUBCOMMAND)) {
-                throw refused;
-            }
         }
     }
 }

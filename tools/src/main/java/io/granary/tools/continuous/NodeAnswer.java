@@ -67,7 +67,7 @@ record NodeAnswer(
         if (previousEnd > 0) {
             successions.add(new Succession(id, info.text("master_replid2"), previousEnd - 1));
         }
-        // nodes of earlier releases do not have the field
+        // Redis and Valkey do not have the field
         String all = info.text("older_replids");
         for (String older : all.isEmpty() ? new String[0] : all.split(",")) {
             int colon = older.indexOf(':');

@@ -25,23 +25,6 @@ public final class ValueCopy {
         new ValueCopy(from, new DocumentBuilder(into)).copy(0);
     }
 
-    /** Whether a value, or one within it, has the form of {@link ShortNumbers}. */
-    public static boolean hasShortNumbers(Document document, long at) {
-        JsonType type = document.type(at);
-        if (!type.isContainer() || document.hasShortNumbers(at)) {
-            return type.isContainer();
-        }
-        long end = document.end(at);
-        for (long next = document.first(at); next != end; ) {
-            long value = type == JsonType.OBJECT ? document.end(next) : next;
-            if (hasShortNumbers(document, value)) {
-                return true;
-            }
-            next = document.end(value);
-        }
-        return false;
-    }
-
     /** Returns the position after the value. */
     private long copy(long at) {
         JsonType type = from.type(at);

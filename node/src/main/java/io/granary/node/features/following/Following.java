@@ -219,7 +219,7 @@ public final class Following implements AutoCloseable {
             if (next != null) {
                 changes.putAll(next.entries());
             } else if (former != null) {
-                changes.put(FollowPlan.ENTRY, former.planForOlderNodes().in(Phase.STOPPED).words());
+                changes.put(FollowPlan.ENTRY, former.placeholderPlan().in(Phase.STOPPED).words());
             }
             changes.entrySet().removeIf(entry -> entry.getValue().equals(entries.get(entry.getKey())));
             // also without changes: the caller relies on an entry that may have arrived a moment ago being saved and applied

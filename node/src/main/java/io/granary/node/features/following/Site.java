@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * site ID 7 epoch       epoch 7 has begun
  * site ID 7 loss        it has begun with this {@link Loss}
  * site ID 7 follows     this site follows the other one in epoch 7, with this number of the first copy
- * source                a {@link FollowPlan} that is being prepared. A node of 0.2.0 knows only this entry, and refuses writes
+ * source                a {@link FollowPlan} that replaces any earlier one. The end of the pair marks it as stopped
  * </pre>
  *
  * @param loss null unless the epoch has begun without the help of the old site
@@ -67,7 +67,7 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
     Map<String, List<String>> entries() {
         Map<String, List<String>> entries = new HashMap<>();
         entries.put(PAIR, pair.words());
-        entries.put(FollowPlan.ENTRY, planForOlderNodes().words());
+        entries.put(FollowPlan.ENTRY, placeholderPlan().words());
         entries.put(name(pair, epoch, EPOCH), List.of(Long.toString(epoch)));
         if (loss != null) {
             entries.put(name(pair, epoch, LOSS), List.of(loss.text()));
@@ -86,7 +86,7 @@ public record Site(Pair pair, long epoch, @Nullable Loss loss, long firstCopyNum
         return name.equals(PAIR) || name.startsWith(SITE);
     }
 
-    FollowPlan planForOlderNodes() {
+    FollowPlan placeholderPlan() {
         return new FollowPlan(Phase.PREPARING, pair.host(), pair.port(), pair.tls(), "", "", -1, List.of(), 0, "");
     }
 

@@ -2,7 +2,6 @@ package io.granary.node.features.following;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.features.following.FollowPlan.Phase;
 import io.granary.slots.SlotSet;
 import java.util.HashMap;
 import java.util.List;
@@ -34,12 +33,5 @@ class SiteTest {
     void theEpochsOfAFormerPairDoNotCount() {
         Site next = new Site(new Pair("cd34", false, "192.0.2.3", 7001, false, "", ""), 0, null, 0, List.of());
         assertThat(merged(new Site(PAIR, 3, LOSS, 1, List.of()), next)).isEqualTo(next);
-    }
-
-    /** Version 0.2.0 reads only this entry, in this way. */
-    @Test
-    void anOlderNodeRefusesWritesWithoutFollowing() {
-        List<String> words = Objects.requireNonNull(new Site(PAIR, 0, null, 0, List.of()).entries().get("source"));
-        assertThat(Objects.requireNonNull(FollowPlan.of(words)).phase()).isEqualTo(Phase.PREPARING);
     }
 }
