@@ -66,8 +66,9 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <hikaricp.version>7.1.0</hikaricp.version>
-    <!-- ZstdLibrary calls functions of its native library: compare their signatures when you update it. -->
+    <!-- Granary calls C functions in the native libraries of these two: compare their signatures when you update them. -->
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <lz4-java.version>1.17.1</lz4-java.version>
     <uplot.version>1.6.30</uplot.version>
 
     <junit.version>6.1.3</junit.version>
@@ -189,6 +190,11 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4-java.version}</version>
       </dependency>
       <dependency>
         <!-- Stems of words. The algorithms of Snowball are complete, so its age does no harm. -->

@@ -74,11 +74,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Zstandard, for the directive "compression". -->
-      <groupId>com.github.luben</groupId>
-      <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
       <!-- @GuardedBy, for Error Prone. No JVM needs the class, so it is not shipped. -->
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>

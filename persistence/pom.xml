@@ -21,5 +21,16 @@
       <groupId>io.granary</groupId>
       <artifactId>modules</artifactId>
     </dependency>
+    <dependency>
+      <!-- Zstandard, for files and streams, and for the directive "compression". -->
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only its native libraries are used. -->
+      <groupId>at.yawk.lz4</groupId>
+      <artifactId>lz4-java</artifactId>
+      <scope>runtime</scope>
+    </dependency>
   </dependencies>
 </project>

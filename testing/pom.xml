@@ -142,6 +142,14 @@
                     <include>darwin/**</include>
                   </includes>
                 </filter>
+                <filter>
+                  <artifact>at.yawk.lz4:lz4-java</artifact>
+                  <includes>
+                    <include>net/jpountz/util/linux/amd64/**</include>
+                    <include>net/jpountz/util/linux/aarch64/**</include>
+                    <include>net/jpountz/util/darwin/**</include>
+                  </includes>
+                </filter>
               </filters>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>

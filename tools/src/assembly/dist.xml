@@ -50,6 +50,7 @@
         <exclude>*:*:*:linux-*:*</exclude>
         <exclude>*:*:*:osx-*:*</exclude>
         <exclude>com.github.luben:zstd-jni</exclude>
+        <exclude>at.yawk.lz4:lz4-java</exclude>
       </excludes>
     </dependencySet>
     <dependencySet>
@@ -81,18 +82,21 @@
       </unpackOptions>
     </dependencySet>
     <dependencySet>
-      <!-- The same for Zstandard, in a directory for each platform. The distribution needs no class of this jar. -->
+      <!-- The same for Zstandard and LZ4, in a directory for each platform. The distribution needs no class of these jars. -->
       <outputDirectory>lib/native/META-INF/native</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
       <scope>runtime</scope>
-      <includes><include>com.github.luben:zstd-jni</include></includes>
+      <includes>
+        <include>com.github.luben:zstd-jni</include>
+        <include>at.yawk.lz4:lz4-java</include>
+      </includes>
       <unpack>true</unpack>
       <unpackOptions>
         <includes>
-          <include>linux/amd64/**</include>
-          <include>linux/aarch64/**</include>
-          <include>linux/riscv64/**</include>
-          <include>darwin/**</include>
+          <include>**/linux/amd64/**</include>
+          <include>**/linux/aarch64/**</include>
+          <include>**/linux/riscv64/**</include>
+          <include>**/darwin/**</include>
         </includes>
       </unpackOptions>
     </dependencySet>

@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.changes.ImplicitDeletes;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.keymigration.TransferServices;
 import io.granary.node.keymigration.Transfers;
@@ -18,7 +19,7 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
         Transfers transfers = new Transfers(new TransferServices(
                 storage.keyspace(), base.condition(), storage.pauseBarrier(), storage.propagation(),
                 new ImplicitDeletes(storage.propagation(), configuration.flag("lazyfree-lazy-server-del")), copies.replicas(),
-                peers::view, configuration.flag("rdbcompression"), peers.source(), base.tls(), base.clock(), base.faults(),
+                peers::view, new CodecSettings(configuration), peers.source(), base.tls(), base.clock(), base.faults(),
                 () -> node.services().reads()));
         SlotMigrations migrations = new SlotMigrations(new MigrationServices(
                 peers.cluster(), storage.keyspace(), storage.propagation(), copies.persistence().snapshots(),

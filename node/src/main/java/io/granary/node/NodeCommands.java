@@ -26,7 +26,7 @@ import io.granary.node.commands.SlowLogCommands;
 import io.granary.node.commands.SnapshotCommands;
 import io.granary.node.commands.TransactionCommands;
 import io.granary.node.config.BadValueException;
-import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.ConfigCommands;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.SearchConfigCommands;
@@ -140,10 +140,9 @@ final class NodeCommands {
     }
 
     private void addData(List<List<? extends Command<? super NodeCall>>> families) {
-        BooleanSetting packs = base.configuration().flag("rdbcompression");
         families.add(new SnapshotCommands(copies.persistence().saves()).table());
         families.addAll(clients.scripting().families());
-        families.add(new DumpCommands(packs).table());
+        families.add(new DumpCommands(new CodecSettings(base.configuration())).table());
         families.add(new HashImportCommands().table());
         families.add(new MigrateCommand(node.moves().transfers()).table());
     }

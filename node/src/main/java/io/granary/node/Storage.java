@@ -12,6 +12,7 @@ import io.granary.node.process.MemoryBudget;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
+import io.granary.node.snapshot.FileCodecs;
 import io.granary.node.spool.SpoolFolder;
 import io.granary.node.spool.Spools;
 import io.granary.node.system.Machine;
@@ -89,7 +90,7 @@ record Storage(
     /** The disk space that spools leave free. A node that writes no files by itself needs none for its uncompressed values. */
     private static long fileBytes(Keyspace keyspace, Configuration configuration) {
         boolean writesFiles = configuration.flag("appendonly").value() || !configuration.text("save").isEmpty();
-        return writesFiles ? keyspace.plainMemory() : keyspace.usedMemory();
+        return writesFiles ? new FileCodecs(configuration).estimate(keyspace) : keyspace.usedMemory();
     }
 
     private static void count(MemoryBudget budget, Keyspace keyspace, ReplicationLog history) {

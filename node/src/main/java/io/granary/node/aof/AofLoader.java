@@ -199,6 +199,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
         try (ShadowLoad load = loading.shadow(true, LoadNotice.WAIT)) {
             current = load::bytesDone;
             LoadedRdb loaded = load.loadFile(source, size(part));
+            loading.codecs().baseHas(loaded.codec());
             skipped = load.hasSkipped();
             load.swapIn(() -> { });
             if (loaded.replication() != null) {

@@ -109,8 +109,9 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     private void begin(String suffix, Supplier<@Nullable ReplicationPoint> cut, BaseFile.Outcome outcome) {
         state.rewriteBegun();
-        BaseFile base = new BaseFile(disk, budget, settings.steadyRewrite(), outcome);
-        stream = snapshots.stream(suffix.equals("rdb") ? RdbForm.AOF_BASE : RdbForm.AOF_COMMANDS, cut, base).orElse(null);
+        RdbForm form = suffix.equals("rdb") ? RdbForm.AOF_BASE.with(snapshots.codecs().next()) : RdbForm.AOF_COMMANDS;
+        BaseFile base = new BaseFile(disk, budget, settings.steadyRewrite(), outcome, () -> snapshots.codecs().baseHas(form.codec()));
+        stream = snapshots.stream(form, cut, base).orElse(null);
         if (stream == null) {
             // another snapshot was faster
             state.rewriteOver();
@@ -124,6 +125,7 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
             base.moveTo(rewrite.begin());
             rewrite.cut();
             rewrite.written(base.length());
+            snapshots.codecs().baseHas(base.codec());
         } catch (IOException reason) {
             rewrite.failed(reason);
             throw reason;

@@ -20,6 +20,7 @@ final class BaseFile implements ChunkSink {
     private final DiskBudget.Claim space;
     private final long syncBytes;
     private final Outcome outcome;
+    private final Runnable replaced;
     private @Nullable Replacement replacement;
 
     /** Prepares the file, and gets the result of the snapshot, once. On the thread of the snapshot. */
@@ -38,12 +39,16 @@ final class BaseFile implements ChunkSink {
         void over();
     }
 
-    /** @param steady whether to call fsync regularly while the file is written */
-    BaseFile(Disk disk, DiskBudget budget, boolean steady, Outcome outcome) {
+    /**
+     * @param steady whether to call fsync regularly while the file is written
+     * @param replaced called when this file has replaced the former base
+     */
+    BaseFile(Disk disk, DiskBudget budget, boolean steady, Outcome outcome, Runnable replaced) {
         this.disk = disk;
         space = budget.claimForBase();
         syncBytes = steady ? SYNC_BYTES : 0;
         this.outcome = outcome;
+        this.replaced = replaced;
     }
 
     @Override
@@ -70,6 +75,7 @@ final class BaseFile implements ChunkSink {
         whole.close();
         space.completed();
         outcome.written(whole.bytes());
+        replaced.run();
     }
 
     @Override

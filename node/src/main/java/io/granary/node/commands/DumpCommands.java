@@ -12,7 +12,7 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.modules.DataTypes;
-import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.snapshot.ValueIntake;
 import io.granary.persistence.rdb.DumpPayload;
@@ -52,10 +52,10 @@ public final class DumpCommands {
     /** The newest payload version that Redis 7.0 can load. Redis 7.0 is the oldest version that can be a replica of this node. */
     private static final int REPLICAS_READ = 10;
 
-    private final BooleanSetting compression;
+    private final CodecSettings compression;
 
     /** @param compression whether DUMP compresses long strings */
-    public DumpCommands(BooleanSetting compression) {
+    public DumpCommands(CodecSettings compression) {
         this.compression = compression;
     }
 
@@ -96,7 +96,7 @@ public final class DumpCommands {
             throw ValueCheck.error(call.store(), record);
         }
         try (Arena arena = new GatedArena()) {
-            MemorySegment payload = ValuePayload.of(call.store(), record, compression.value(), arena);
+            MemorySegment payload = ValuePayload.of(call.store(), record, compression.packsStrings(), arena);
             call.reply().bulk(payload, 0, payload.byteSize());
         }
     }

@@ -18,7 +18,9 @@ final class PersistenceDirectives {
             of("dbfilename", FreeText.any(TextRule.SNAPSHOT_NAME), "dump.rdb", "The name of the RDB file.")
                     .guarded().effective().ofNode(),
             flag("stop-writes-on-bgsave-error", true, "Rejects writes if the last background save failed.").effective(),
-            flag("rdbcompression", true, "Compresses strings in RDB files.").effective(),
+            of("rdbcompression", CodecSettings.OF_FILES, "yes",
+                    "Compresses RDB files, the AOF base and backups. `yes` and `lzf` compress each string, which Redis can read. "
+                            + "`lz4` and `zstd` compress the whole file, in the format of Valkey 9.2.").effective(),
             flag("rdbchecksum", true, "Appends a checksum to RDB files, and verifies it on load.").fixed().effective(),
             choice("sanitize-dump-payload", "no",
                     "Checks the structure of values from RDB files and RESTORE.", "no", "yes", "clients"),

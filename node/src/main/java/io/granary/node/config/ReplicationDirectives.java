@@ -29,6 +29,9 @@ final class ReplicationDirectives {
                     "Seconds that a primary waits for more replicas before it starts a diskless sync.").effective(),
             number("repl-diskless-sync-max-replicas", 0, Integer.MAX_VALUE, 0,
                     "Starts a diskless sync early once this many replicas are waiting; 0 disables this.").effective(),
+            Directive.of("repl-compression", CodecSettings.OF_REPLICATION, "no",
+                    "Compresses full syncs and slot migrations between Granary nodes that both enable it. `yes` means `lz4`. "
+                            + "If the nodes differ, they use `lz4`.").effective(),
             Directive.of("repl-diskless-load",
                     new OneOf("disabled", "on-empty-db", "swapdb").and("flush-before-load=disabled", "auto"), "auto",
                     "How a replica loads a full sync. `swapdb` loads into memory while serving the old "

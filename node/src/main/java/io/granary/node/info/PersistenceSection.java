@@ -66,6 +66,10 @@ public final class PersistenceSection implements InfoSection {
         if (!log.writeFailure().isEmpty()) {
             out.field("aof_last_write_error", log.writeFailure());
         }
+        String codecs = persistence.snapshots().codecs().inUse();
+        if (!codecs.isEmpty()) {
+            out.field("codecs_in_use", codecs);
+        }
         out.field("last_backup_time", lastBackup.value());
         if (loading || now.loadingBeside()) {
             writeLoad(out, now);

@@ -274,7 +274,7 @@ final class KeyMigration {
                     unsent = TransferException.of(Errors.BEYOND_LIMIT);
                     return 0;
                 }
-                payload = ValuePayload.of(receiver, store, record, services.packs().value(), arena);
+                payload = ValuePayload.of(receiver, store, record, services.codecs().packsStrings(), arena);
             } finally {
                 lock.unlock();
             }

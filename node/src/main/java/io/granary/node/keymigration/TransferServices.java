@@ -5,7 +5,7 @@ import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
-import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.fault.Faults;
 import io.granary.node.network.SourceAddress;
@@ -21,11 +21,10 @@ import java.util.function.Supplier;
  * @param log the log in which replicas read the deletions
  * @param removals appends deletions to the log; used by one thread at a time
  * @param view the current view of the cluster, null if cluster mode is disabled
- * @param packs {@code rdbcompression}
  * @param source the local address for connections to targets
  * @param tls encrypts the connections if {@code tls-cluster} is set
  */
 public record TransferServices(
         Keyspace keyspace, NodeCondition condition, PauseBarrier barrier, UnitLog log, ImplicitDeletes removals,
-        Replicas replicas, Supplier<ClusterView> view, BooleanSetting packs, SourceAddress source, NodeTls tls, Clock clock,
+        Replicas replicas, Supplier<ClusterView> view, CodecSettings codecs, SourceAddress source, NodeTls tls, Clock clock,
         Faults faults, Supplier<ConfirmedReads> reads) {}

@@ -110,17 +110,23 @@ public final class PrimaryConnector {
     /**
      * Applies everything that a client sends from now on as a stream, because the client is another node. Called on the
      * client's event loop, after all its earlier requests have run.
+     *
+     * @param compressed whether the stream comes from a {@link ConnectionCompressor}
      */
-    public void takeOver(ClientSession session, StreamSource source) {
+    public void takeOver(ClientSession session, StreamSource source, boolean compressed) {
         session.followPrimary();
-        takeOver(session, source, allLoops.get().of(session.channel().eventLoop()).dispatcher().follow(session, source));
+        takeOver(session, source, allLoops.get().of(session.channel().eventLoop()).dispatcher().follow(session, source), compressed);
     }
 
     /** As the other method, for a stream that is not one of changes alone. */
     public void takeOver(ClientSession session, StreamReceiver source, AppliedStream applied) {
+        takeOver(session, source, applied, false);
+    }
+
+    private void takeOver(ClientSession session, StreamReceiver source, AppliedStream applied, boolean compressed) {
         Channel channel = session.channel();
         session.followPrimary();
         PrimarySession stream = receiver(session, applied);
-        channel.pipeline().addBefore(channel.pipeline().context(session).name(), null, new StreamInlet(stream, source));
+        channel.pipeline().addBefore(channel.pipeline().context(session).name(), null, new StreamInlet(stream, source, compressed));
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import io.granary.node.network.Identification;
 import io.granary.node.network.Identification.Outcome;
 import io.granary.node.network.Login;
+import io.granary.persistence.codec.Codec;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.FeatureLevel;
 import java.io.ByteArrayOutputStream;
@@ -54,12 +55,14 @@ public final class Handshake {
      * @param identity the replica's node ID, a colon and the ID of its session; empty outside a cluster
      * @param databases how many databases of the cluster the replica has; 1 outside a cluster
      * @param keepsData whether a full sync must not replace writes that the primary has forgotten
+     * @param codec the strongest one that the replica accepts for a snapshot; null for none
      */
-    public record Introduction(Login login, int port, String announcedHost, String identity, int databases, boolean keepsData) {
+    public record Introduction(
+            Login login, int port, String announcedHost, String identity, int databases, boolean keepsData, @Nullable Codec codec) {
 
         /** Outside a cluster. */
         public Introduction(Login login, int port, String announcedHost) {
-            this(login, port, announcedHost, "", 1, false);
+            this(login, port, announcedHost, "", 1, false, null);
         }
     }
 
@@ -119,6 +122,14 @@ public final class Handshake {
         this.wish = wish;
         this.nodeId = nodeId;
         identification = new Identification(nodeId == null ? "" : nodeId);
+    }
+
+    /**
+     * The word for {@code REPLCONF capa} that accepts snapshots with this codec or a weaker one. Valkey's words {@code lz4} and
+     * {@code zstd} would also accept a compressed stream of commands.
+     */
+    public static String capability(Codec codec) {
+        return "codec:" + codec.word();
     }
 
     /** The first request. */
@@ -187,6 +198,9 @@ public final class Handshake {
         }
         if (introduction.keepsData()) {
             words.addAll(List.of("capa", "keeps-data"));
+        }
+        if (introduction.codec() != null) {
+            words.addAll(List.of("capa", capability(introduction.codec())));
         }
         ask(requests, Question.CAPA, RequestEncoder.encode(words.toArray(String[]::new)));
         if (nodeId != null) {

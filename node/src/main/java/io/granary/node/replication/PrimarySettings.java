@@ -2,6 +2,7 @@ package io.granary.node.replication;
 
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ChoiceSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.TextSetting;
@@ -29,6 +30,7 @@ final class PrimarySettings {
     private final ChoiceSetting load;
     private final LongSetting unnoticedBytes;
     private final LongSetting maxMemory;
+    private final CodecSettings codecs;
     private volatile Supplier<String> nodeId = () -> "";
 
     PrimarySettings(Configuration configuration) {
@@ -49,6 +51,7 @@ final class PrimarySettings {
         databases = configuration.number("cluster-databases");
         unnoticedBytes = configuration.number("loading-process-events-interval-bytes");
         maxMemory = configuration.number("maxmemory");
+        codecs = new CodecSettings(configuration);
     }
 
     long maxMemory() {
@@ -66,7 +69,7 @@ final class PrimarySettings {
         String node = nodeId.get();
         return new Handshake.Introduction(
                 Login.of(configuration), shown, announcedHost.value(), node.isEmpty() ? "" : node + ":" + session,
-                node.isEmpty() ? 1 : databases.intValue(), keepsData);
+                node.isEmpty() ? 1 : databases.intValue(), keepsData, codecs.replication());
     }
 
     String nodeId() {

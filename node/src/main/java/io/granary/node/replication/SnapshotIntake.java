@@ -13,6 +13,9 @@ import io.granary.node.snapshot.ReceivedFile;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.snapshot.StoppableChannel;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.PlainChannel;
+import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
@@ -95,16 +98,27 @@ final class SnapshotIntake {
     /**
      * Loads a snapshot, and blocks until it is loaded.
      *
-     * @param length the number of bytes that will come, or {@link io.granary.persistence.rdb.RdbReader#UNKNOWN_LENGTH}
+     * @param length the number of bytes that will come, or {@link RdbReader#UNKNOWN_LENGTH}
      * @return whether the receiver has accepted the snapshot
      * @throws IOException if the snapshot cannot be used, with the reason
      */
     boolean take(BytePipe pipe, long length, Receiver receiver) throws IOException {
+        // the memory and the waiting clients depend on the plain bytes, so the readers below get only those
+        try (PlainChannel plain = PlainChannel.ofRdb(pipe, 0)) {
+            AnnouncedRdb source = new AnnouncedRdb(plain);
+            Codec codec = plain.codec();
+            if (codec != null) {
+                log.notice("MASTER <-> REPLICA sync: the snapshot is compressed with " + codec.word());
+            }
+            return take(pipe, plain, source, codec == null ? length : RdbReader.UNKNOWN_LENGTH, receiver);
+        }
+    }
+
+    private boolean take(BytePipe pipe, PlainChannel plain, AnnouncedRdb source, long length, Receiver receiver) throws IOException {
         Use swap = (data, rdb) -> {
-            pipe.requireEnd();
+            requireEnd(pipe, plain);
             return receiver.loaded(data, rdb);
         };
-        AnnouncedRdb source = new AnnouncedRdb(pipe);
         // without old data, a file would save no memory
         Way way = settings.loadsHow(isEmpty(), !outgrown && (isEmpty() || room.fitsBeside(source.memoryBytes())));
         outgrown = false;
@@ -118,7 +132,7 @@ final class SnapshotIntake {
                 case ONTO_NOTHING -> load(
                         new NoticedSource(withinMemory(source), settings.unnoticedBytes(), this::haveClientsWait), length,
                         LoadNotice.NONE, swap);
-                case BY_FILE -> takeByFile(source, pipe::hasFailed, receiver);
+                case BY_FILE -> takeByFile(pipe, plain, source, receiver);
             };
         } catch (StoppableChannel.Stopped stopped) {
             if (closed || pipe.hasFailed()) {
@@ -132,6 +146,14 @@ final class SnapshotIntake {
             condition.loadingBeside(false);
             condition.loading(false);
         }
+    }
+
+    private static void requireEnd(BytePipe pipe, PlainChannel plain) throws IOException {
+        plain.finish();
+        if (plain.unread().length > 0) {
+            throw new IOException("there are bytes after the end of the RDB");
+        }
+        pipe.requireEnd();
     }
 
     void afterLoad(Runnable task) {
@@ -173,13 +195,15 @@ final class SnapshotIntake {
         }
     }
 
-    private boolean takeByFile(AnnouncedRdb rdb, BooleanSupplier stop, Receiver receiver) throws IOException {
+    private boolean takeByFile(BytePipe pipe, PlainChannel plain, AnnouncedRdb rdb, Receiver receiver) throws IOException {
+        BooleanSupplier stop = pipe::hasFailed;
         try (ReceivedFile file = loading.receive()) {
             file.fill(file.isInMemory() ? withinMemory(rdb) : rdb);
+            requireEnd(pipe, plain);
             ReceivedFile.Content content = file.check(keyspace.numbers()::hasInFile, stop);
-            try (ReadableByteChannel source = file.open()) {
-                if (Math.max(content.leastBytes(), file.length()) < settings.unnoticedBytes()) {
-                    return load(new StoppableChannel(source, stop), file.length(), LoadNotice.NONE, receiver::loaded);
+            try (ReadableByteChannel stored = file.open(); PlainChannel source = PlainChannel.ofRdb(stored, file.length())) {
+                if (Math.max(content.leastBytes(), file.plainLength()) < settings.unnoticedBytes()) {
+                    return load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded);
                 }
                 // a node without data risks nothing with the low estimate
                 room.requireInstead(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
@@ -200,7 +224,7 @@ final class SnapshotIntake {
                 throw new IOException("this node shuts down");
             }
             log.notice("MASTER <-> REPLICA sync: Flushing old data");
-            return receiver.claim(file, content) && loadClaimed(source, file.length());
+            return receiver.claim(file, content) && loadClaimed(source, file.plainLength());
         } finally {
             if (dataset.inFile()) {
                 dataset.lose();

@@ -105,7 +105,7 @@ public final class SyncRoom implements ProblemSource {
         } else {
             asksDisk = true;
             threads.startVirtual("sync-room", () -> {
-                lack = loading.receive().lackOfRoom(keyspace.plainMemory());
+                lack = loading.receive().lackOfRoom();
                 asksDisk = false;
             });
         }

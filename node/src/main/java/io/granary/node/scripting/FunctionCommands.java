@@ -12,7 +12,7 @@ import static io.granary.slots.command.CommandFlag.WRITE;
 import io.granary.lua.LuaString;
 import io.granary.node.client.ClientSession;
 import io.granary.node.condition.BusyScript;
-import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.scripting.FunctionLibraries.LoadedFunction;
 import io.granary.node.scripting.FunctionLibrary.Function;
@@ -95,17 +95,16 @@ public final class FunctionCommands {
 
     private final Functions functions;
     private final ScriptContexts contexts;
-    private final BooleanSetting packs;
+    private final CodecSettings codecs;
     private final Clock clock;
     private final Map<ScriptContext, FunctionRunner> runners = new ConcurrentHashMap<>();
     private volatile LibraryChanges changes = LibraryChanges.OWN;
 
-    /** @param packs whether FUNCTION DUMP compresses long strings */
-    FunctionCommands(Functions functions, ScriptContexts contexts, BooleanSetting packs, Clock clock) {
+    FunctionCommands(Functions functions, ScriptContexts contexts, CodecSettings codecs, Clock clock) {
         this.contexts = contexts;
         this.clock = clock;
         this.functions = functions;
-        this.packs = packs;
+        this.codecs = codecs;
     }
 
     /** The number of event loops that have run a function. Each has its own interpreter. */
@@ -296,7 +295,7 @@ public final class FunctionCommands {
 
     private void dump(NodeCall call) {
         try (Arena arena = Arena.ofConfined()) {
-            call.reply().bulk(FunctionsPayload.of(functions.codes(), packs.value(), arena).toArray(ValueLayout.JAVA_BYTE));
+            call.reply().bulk(FunctionsPayload.of(functions.codes(), codecs.packsStrings(), arena).toArray(ValueLayout.JAVA_BYTE));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.granary.node.scripting;
 
 import io.granary.node.condition.BusyScripts;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.SuspendableScripts;
@@ -25,7 +26,7 @@ public final class Scripting implements AutoCloseable {
         contexts = new ScriptContexts(busyScripts, configuration.number("busy-reply-threshold"));
         functions = new Functions(threads, clock, log);
         scriptCommands = new ScriptCommands(contexts, functions.memory(), log);
-        functionCommands = new FunctionCommands(functions, contexts, configuration.flag("rdbcompression"), clock);
+        functionCommands = new FunctionCommands(functions, contexts, new CodecSettings(configuration), clock);
     }
 
     /** The libraries, which are saved and replicated with the keys. */

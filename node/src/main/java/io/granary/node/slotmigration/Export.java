@@ -3,8 +3,10 @@ package io.granary.node.slotmigration;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.changes.CompressionEntry;
+import io.granary.node.network.ConnectionCompressor;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.snapshot.Pace;
+import io.granary.persistence.codec.Codec;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.SlotSet;
@@ -13,6 +15,8 @@ import io.granary.slots.keyspace.Compression;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * The source's part of one slot migration: it sends requests to the target until the target owns the slots. Runs on its own thread.
  *
  * <pre>
+ * CODEC                    with repl-compression: both nodes agree on a codec for all requests after BEGIN
  * BEGIN                    the target prepares to claim the slots, and removes any keys that it has in them
  * COMPRESSION SLOTS ...    the dictionaries of compressed slots
  * RECORDS ... SET ...      the snapshot ({@link PackedRecords}), and the changes of the slots
@@ -81,6 +86,8 @@ final class Export implements Runnable {
     private final Workers handOvers;
     private final MigrationJob job;
 
+    /** Null if the stream is plain. */
+    private @Nullable ConnectionCompressor compressor;
     private long lifeShownNanos;
     /** The dictionary of the first slot when the target last got the dictionaries. */
     private byte @Nullable [] sentDictionary;
@@ -278,8 +285,12 @@ final class Export implements Runnable {
         }
         try (NodeConnection open = services.nodes().open(target)) {
             connection = open;
+            Codec codec = commonCodec(open);
+            if (codec != null) {
+                services.log().notice("Slot migration " + job + " is compressed with " + codec.word());
+            }
             reach(JobState.READING_ESTABLISH_RESPONSE);
-            FeatureLevel level = level(patiently(() -> open.order(settings.patienceMs(), begin())));
+            FeatureLevel level = level(patiently(() -> open.order(settings.patienceMs(), begin(codec != null))));
             // a server that this cluster follows may have renewed a key that has expired here
             boolean sendsExpired = services.keyspace().hasCopy();
             SlotExportQueue outflow = new SlotExportQueue(
@@ -288,7 +299,8 @@ final class Export implements Runnable {
                             services.clock().unixMs()),
                     sendsExpired, level, services.keyspace().newTrees());
             queue = outflow;
-            try {
+            try (ConnectionCompressor compressing = codec == null ? null : ConnectionCompressor.of(codec)) {
+                compressor = compressing;
                 stream(open, outflow);
             } finally {
                 hungUp = !open.isOpen();
@@ -301,11 +313,27 @@ final class Export implements Runnable {
         }
     }
 
-    private String[] begin() {
+    private @Nullable Codec commonCodec(NodeConnection open) throws IOException {
+        Codec own = settings.codec();
+        if (own == null) {
+            return null;
+        }
+        try {
+            return Codec.common(own, Codec.named(patiently(() -> open.order(settings.patienceMs(), "CLUSTER", "SYNCSLOTS", "CODEC"))));
+        } catch (NodeConnection.Refusal _) {
+            // version 0.6.0 does not know the request, and BEGIN reports any other reason
+            return null;
+        }
+    }
+
+    private String[] begin(boolean compressed) {
         List<String> words = new ArrayList<>(List.of(
                 "CLUSTER", "SYNCSLOTS", "BEGIN", "SOURCE", job.plan().source().hex(), "NAME", job.name()));
         if (IntStream.range(0, StandaloneDatabases.SERVERS).anyMatch(this::movesKeysOf)) {
             words.addAll(List.of("LEVEL", Integer.toString(FeatureLevel.V0_6_0.number())));
+        }
+        if (compressed) {
+            words.add("COMPRESSED");
         }
         words.add("SLOTSRANGE");
         words.addAll(SlotRanges.words(job.slots()));
@@ -454,7 +482,7 @@ final class Export implements Runnable {
     private void drain(NodeConnection open, SlotExportQueue outflow) throws GivenUp, IOException {
         for (ByteBuf next = next(outflow); next != null; next = next(outflow)) {
             waitsSinceNanos = services.clock().nanos() | 1;
-            open.send(next);
+            open.send(encoded(next));
             waitsSinceNanos = 0;
             job.heard(services.clock().unixMs());
         }
@@ -464,6 +492,18 @@ final class Export implements Runnable {
         if (broken != null) {
             throw new GivenUp(new End(JobState.FAILED, broken));
         }
+    }
+
+    /** The bytes for the connection. Releases the plain ones if they differ. */
+    private ByteBuf encoded(ByteBuf plain) {
+        if (compressor == null) {
+            return plain;
+        }
+        ByteBuf compressed = services.allocator().get().directBuffer();
+        compressor.write(plain, compressed);
+        compressor.flush(compressed);
+        plain.release();
+        return compressed;
     }
 
     private @Nullable ByteBuf next(SlotExportQueue outflow) throws GivenUp {
@@ -545,7 +585,10 @@ final class Export implements Runnable {
         services.propagation().awaitHolds();
         drain(open, outflow);
         // Keys may still expire here, as they do on the target. Their deletions stay in the queue for a further try.
-        open.begin(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "END", job.name()));
+        ByteBuf end = encoded(Unpooled.wrappedBuffer(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "END", job.name())));
+        byte[] request = ByteBufUtil.getBytes(end);
+        end.release();
+        open.begin(request);
         Frame ready = open.poll(pauseMs);
         if (ready == null) {
             postpone("The target is not ready in time");

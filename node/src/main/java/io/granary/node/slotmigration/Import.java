@@ -138,7 +138,7 @@ final class Import implements StreamSource {
     }
 
     /** Takes the connection over, on its event loop. Returns false if the migration has ended meanwhile. */
-    boolean receive(ClientSession session) {
+    boolean receive(ClientSession session, boolean compressed) {
         synchronized (this) {
             if (phase != Phase.PREPARING) {
                 return false;
@@ -147,7 +147,7 @@ final class Import implements StreamSource {
             phase = Phase.RECEIVING;
         }
         heardNanos = services.clock().nanos();
-        services.connector().takeOver(session, this);
+        services.connector().takeOver(session, this, compressed);
         job.reach(JobState.RECEIVING_SNAPSHOT, services.clock().unixMs());
         return true;
     }

@@ -1,10 +1,13 @@
 package io.granary.node.slotmigration;
 
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.config.TextSetting;
+import io.granary.persistence.codec.Codec;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The directives that say how slots are moved. */
 final class MigrationSettings {
@@ -16,6 +19,7 @@ final class MigrationSettings {
     private final LongSetting keyDelay;
     private final LongSetting decayMinutes;
     private final TextSetting outputLimits;
+    private final CodecSettings codecs;
     private volatile long outputBytes;
 
     MigrationSettings(Configuration configuration) {
@@ -23,6 +27,7 @@ final class MigrationSettings {
         keyDelay = configuration.number("rdb-key-save-delay");
         decayMinutes = configuration.number("lfu-decay-time");
         logLength = configuration.number("cluster-slot-migration-log-max-len");
+        codecs = new CodecSettings(configuration);
         outputLimits = configuration.text("client-output-buffer-limit");
         outputLimits.onChange(this::refreshOutput);
         refreshOutput();
@@ -60,6 +65,11 @@ final class MigrationSettings {
     long windowBytes() {
         long most = outputBytes;
         return most == 0 ? WINDOW_BYTES_MAX : Math.min(WINDOW_BYTES_MAX, most / 8);
+    }
+
+    /** The strongest codec that this node uses for a migration, or null. */
+    @Nullable Codec codec() {
+        return codecs.replication();
     }
 
     /** How many jobs are remembered. */

@@ -103,6 +103,10 @@ public final class SlotMigrations implements AutoCloseable {
         return jobs;
     }
 
+    MigrationSettings settings() {
+        return settings;
+    }
+
     HandOverSteps steps() {
         return steps;
     }

@@ -13,6 +13,7 @@ import io.granary.node.client.Suspension;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.dispatch.DeferredReply;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.persistence.codec.Codec;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.SlotRange;
@@ -28,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * SUPPORTS                                                      to the target: does it know these requests
- * BEGIN SOURCE id NAME job [LEVEL n] SLOTSRANGE a b ...         to the target: the data follows on this connection, and needs a
+ * CODEC                                                         to the target: the strongest codec that it accepts, or "no"
+ * BEGIN SOURCE id NAME job [LEVEL n] [COMPRESSED] SLOTSRANGE a b ...
+ *                                                               to the target: the data follows on this connection, and needs a
  *                                                               feature level; the reply is {@link #BEGUN}
  * EXPORT SOURCE id TARGET id NAME job SLOTSRANGE a b ...        to the source: begin this move
  * KEYS slot n, RECORDS slot unit records, SYNC n, END job       in that stream, see {@link Import}
@@ -65,6 +68,9 @@ final class SyncSlots {
         Request request = call.request();
         if (request.is(2, "SUPPORTS")) {
             call.reply().ok();
+        } else if (request.is(2, "CODEC")) {
+            Codec codec = migrations.settings().codec();
+            call.reply().status(codec == null ? "no" : codec.word());
         } else if (request.is(2, "BEGIN")) {
             begin(call, Words.of(request));
         } else if (request.is(2, "EXPORT")) {
@@ -151,7 +157,7 @@ final class SyncSlots {
         if (words.level() > migrations.level()) {
             throw Errors.err("The target or one of its replicas is too old for the keys of the standalone server");
         }
-        Beginning beginning = new Beginning(call.session());
+        Beginning beginning = new Beginning(call.session(), words.compressed());
         BlockedClient client = call.session().suspension().block(0, beginning);
         migrations.workers().run(() -> beginning.prepare(client, plan));
     }
@@ -163,9 +169,11 @@ final class SyncSlots {
     private final class Beginning implements BlockedCommand {
 
         private final ClientSession session;
+        private final boolean compressed;
 
-        Beginning(ClientSession session) {
+        Beginning(ClientSession session, boolean compressed) {
             this.session = session;
+            this.compressed = compressed;
         }
 
         private void prepare(BlockedClient client, MigrationJob.Plan plan) {
@@ -189,7 +197,7 @@ final class SyncSlots {
                 return;
             }
             client.reply(Suspension.NO_WRITE, reply -> {
-                if (added.receive(session)) {
+                if (added.receive(session, compressed)) {
                     reply.status(BEGUN + migrations.level());
                 } else {
                     reply.error("ERR " + added.failure());
@@ -218,7 +226,7 @@ final class SyncSlots {
     /** The options after a subcommand, in any order. */
     private record Words(
             @Nullable String source, @Nullable String target, long sourceEpoch, String name, long epoch, long level,
-            @Nullable SlotSet slots) {
+            boolean compressed, @Nullable SlotSet slots) {
 
         static Words of(Request request) {
             String source = null;
@@ -227,6 +235,7 @@ final class SyncSlots {
             String name = null;
             long epoch = -1;
             long level = 0;
+            boolean compressed = false;
             SlotSet slots = null;
             for (int i = 3; i < request.count(); i++) {
                 if (i + 1 == request.count()) {
@@ -245,6 +254,8 @@ final class SyncSlots {
                     epoch = Arguments.integer(request, ++i);
                 } else if (request.is(i, "LEVEL")) {
                     level = Arguments.integer(request, ++i);
+                } else if (request.is(i, "COMPRESSED")) {
+                    compressed = true;
                 } else if (request.is(i, "SLOTSRANGE")) {
                     List<SlotRange> ranges = MigrateSlots.ranges(request, i + 1);
                     slots = SlotSet.of(ranges);
@@ -253,7 +264,7 @@ final class SyncSlots {
                     throw Errors.SYNTAX;
                 }
             }
-            return new Words(source, target, sourceEpoch, require(name), epoch, level, slots);
+            return new Words(source, target, sourceEpoch, require(name), epoch, level, compressed, slots);
         }
 
         private static String id(Request request, int argument) {

@@ -95,6 +95,8 @@ public final class DiskBudget implements AutoCloseable {
         this.meter = meter;
         savePoints = configuration.text("save");
         measuredNanos = clock.nanos();
+        // a file with another compression does not predict the next one
+        configuration.choice("rdbcompression").onChange(() -> sample = new Sample(0, 0));
     }
 
     /** @param files null while the append-only file is off */

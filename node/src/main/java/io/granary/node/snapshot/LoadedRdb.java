@@ -1,6 +1,7 @@
 package io.granary.node.snapshot;
 
 import io.granary.persistence.RdbOrigin;
+import io.granary.persistence.codec.Codec;
 import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
@@ -14,11 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param replication the replication ID and offset of the data, or null if the RDB does not contain them
  * @param producer the version of the server that wrote the RDB, or empty
  * @param bytes the length of the RDB
+ * @param codec compresses the whole RDB; null for none
  * @param unread the bytes that were read from the source after the RDB
  */
 public record LoadedRdb(
         long keys, long expired, RdbOrigin.@Nullable ReplicationPoint replication, String producer, long bytes,
-        byte[] unread) {
+        @Nullable Codec codec, byte[] unread) {
 
     /** Reads only the replication ID and offset of an RDB; null if it does not contain them. */
     public static RdbOrigin.@Nullable ReplicationPoint point(ReadableByteChannel source, long bytes) throws IOException {

@@ -163,6 +163,7 @@ public final class Loading implements ObsoleteFiles.Files {
             }
             load.swapIn(() -> { });
             atStart = loaded;
+            codecs().rdbFileHas(loaded.codec());
             removeMark();
             log.notice("Done loading RDB, keys loaded: " + loaded.keys() + ", keys expired: " + loaded.expired() + ".");
             log.notice(String.format(Locale.ROOT, "DB loaded from disk: %.3f seconds",
@@ -257,13 +258,17 @@ public final class Loading implements ObsoleteFiles.Files {
     public void reload(boolean replica, boolean flush, boolean replacing) throws IOException {
         Path file = file();
         try (ReadableByteChannel source = disk.open(file); ShadowLoad load = shadow(replica, LoadNotice.WAIT)) {
-            load.loadFile(source, disk.size(file));
+            codecs().rdbFileHas(load.loadFile(source, disk.size(file)).codec());
             if (flush) {
                 load.swapIn(() -> { });
             } else {
                 load.mergeIn(replacing);
             }
         }
+    }
+
+    public FileCodecs codecs() {
+        return services.codecs();
     }
 
     /** Deletes all data and functions, but reserves space for the same keys. All slots are locked. */

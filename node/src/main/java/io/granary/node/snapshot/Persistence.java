@@ -25,8 +25,8 @@ public final class Persistence implements AutoCloseable {
         snapshots = new Snapshots(services);
         FileMark complete = FileMark.complete(disk, () -> configuration.path("dbfilename"));
         OwnMark own = new OwnMark(disk, () -> configuration.path("dbfilename"), configuration.flag("cluster-enabled").value());
-        budget = new DiskBudget(disk, services.spools(), configuration, services.keyspace()::plainMemory, services.clock(),
-                services.faults().threads().serial("disk-space"));
+        budget = new DiskBudget(disk, services.spools(), configuration, () -> services.codecs().estimate(services.keyspace()),
+                services.clock(), services.faults().threads().serial("disk-space"));
         saves = new Saves(snapshots, disk, budget, complete, own, services.clock(), log, configuration, changes, position);
         services.keyspace().onFlush(saves::flushed);
         loading = new Loading(services, disk, complete, own, log, configuration);

@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.persistence.codec.Codec;
 import io.granary.persistence.rdb.RdbWriter;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.packed.ListpackDialect;
@@ -18,10 +19,11 @@ import org.jspecify.annotations.Nullable;
  *     numbers that its clients use, and keys have no protection from eviction, which other servers do not know; otherwise
  *     {@link #NO_SERVER}
  * @param dialect that of the readers; null if it is not known. Then the snapshot fails at a value for which it matters
+ * @param codec compresses the whole snapshot; null for none
  */
 public record RdbForm(
         int version, boolean data, boolean aofBase, boolean commands, FeatureLevel level, int databases, int standaloneServer,
-        @Nullable ListpackDialect dialect) {
+        @Nullable ListpackDialect dialect, @Nullable Codec codec) {
 
     /** Stands for the data of the whole node. */
     public static final int NO_SERVER = -1;
@@ -31,7 +33,11 @@ public record RdbForm(
     }
 
     public RdbForm(int version, boolean data, boolean aofBase, boolean commands) {
-        this(version, data, aofBase, commands, FeatureLevel.LATEST, Integer.MAX_VALUE, NO_SERVER, ListpackDialect.PADDED);
+        this(version, data, aofBase, commands, FeatureLevel.LATEST, Integer.MAX_VALUE, NO_SERVER, ListpackDialect.PADDED, null);
+    }
+
+    public RdbForm with(@Nullable Codec other) {
+        return new RdbForm(version, data, aofBase, commands, level, databases, standaloneServer, dialect, other);
     }
 
     /** The format of RDB files. */

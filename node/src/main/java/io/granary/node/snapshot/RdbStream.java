@@ -6,6 +6,9 @@ import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.SnapshotWriter;
 import io.granary.persistence.aof.CommandWriter;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
 import io.granary.persistence.rdb.RdbWriter;
 import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.slots.SlotSet;
@@ -37,6 +40,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.channels.WritableByteChannel;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -207,9 +211,11 @@ public final class RdbStream {
 
     private void write(Supplier<ReplicationPoint> atTheCut, ChunkSink sink) throws IOException, InterruptedException {
         SinkChannel channel = new SinkChannel(services.allocator(), sink);
+        Codec codec = form.codec();
         try (LargeValues largeValues = new LargeValues();
                 RecordCopies taken = new RecordCopies(services, largeValues, this::abortSoon);
-                SnapshotWriter out = writer(channel)) {
+                Compressor compressor = codec == null ? null : Compressor.of(codec, Envelope.RDB, Compressor.Target.of(channel));
+                SnapshotWriter out = writer(compressor == null ? channel : compressor)) {
             writer = out;
             copies = taken;
             SnapshotWalk walk = services.keyspace().snapshot(slots(), taken);
@@ -230,11 +236,17 @@ public final class RdbStream {
                 }
                 // a waiting replica has to learn that the stream has begun, even if the keys follow slowly
                 out.flush();
+                if (compressor != null) {
+                    compressor.flush();
+                }
                 walkAll(walk, taken);
             } finally {
                 walk.abort();
             }
             out.end();
+            if (compressor != null) {
+                compressor.finish();
+            }
         } catch (SinkChannel.Interrupted e) {
             throw e.reason();
         }
@@ -257,11 +269,11 @@ public final class RdbStream {
         return !ofServer() || StandaloneDatabases.contain(index) && StandaloneDatabases.serverOf(index) == form.standaloneServer();
     }
 
-    private SnapshotWriter writer(SinkChannel channel) {
+    private SnapshotWriter writer(WritableByteChannel channel) {
         if (form.commands()) {
             return new CommandWriter(channel);
         }
-        RdbWriter rdb = new RdbWriter(channel, form.version(), services.packs(), services.sums());
+        RdbWriter rdb = new RdbWriter(channel, form.version(), form.codec() == null && services.packs(), services.sums());
         rdb.dialect(form.dialect());
         return rdb;
     }

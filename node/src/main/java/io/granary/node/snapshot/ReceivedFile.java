@@ -2,6 +2,10 @@ package io.granary.node.snapshot;
 
 import io.granary.node.system.HumanBytes;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
+import io.granary.persistence.codec.PlainChannel;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.RdbEntry;
@@ -21,7 +25,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A temporary file with the snapshot of a primary. Closing deletes it, unless it has become a data file of the node. For one thread. */
+/**
+ * A temporary file with the snapshot of a primary. Closing deletes it, unless it has become a data file of the node. So it has the codec of
+ * this node's files, whichever one the primary has sent. For one thread.
+ */
 public final class ReceivedFile implements AutoCloseable {
 
     private static final int PART_BYTES = 256 * 1024;
@@ -43,7 +50,9 @@ public final class ReceivedFile implements AutoCloseable {
     private final SnapshotServices services;
     private final Disk disk;
     private final Path path;
+    private final @Nullable Codec codec;
     private long length;
+    private long plainLength;
 
     /**
      * What a checked file contains.
@@ -59,6 +68,7 @@ public final class ReceivedFile implements AutoCloseable {
         this.services = services;
         this.disk = disk;
         this.path = path;
+        codec = services.codecs().next();
     }
 
     /** Whether the file takes memory, as on a tmpfs. */
@@ -66,8 +76,9 @@ public final class ReceivedFile implements AutoCloseable {
         return disk.isMemory(folder());
     }
 
-    /** Why a file of this length cannot take the place of memory; empty if it can. */
-    public String lackOfRoom(long bytes) {
+    /** Why a file with data like the present ones cannot take the place of memory; empty if it can. */
+    public String lackOfRoom() {
+        long bytes = services.codecs().estimate(services.keyspace());
         try {
             return !Files.isWritable(folder()) ? "it cannot write to " + folder()
                     : isInMemory() ? "the files of " + folder() + " count as memory"
@@ -86,15 +97,18 @@ public final class ReceivedFile implements AutoCloseable {
         return Objects.requireNonNull(path.getParent());
     }
 
-    /** Stores all bytes of a source. They are on disk afterwards. */
+    /** Stores all bytes of a plain RDB. They are on disk afterwards. */
     public void fill(ReadableByteChannel source) throws IOException {
         ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
         long synced = 0;
-        try (Disk.OpenFile file = disk.create(path)) {
+        try (Disk.OpenFile file = disk.create(path);
+                Compressor compressor = codec == null ? null : Compressor.of(codec, Envelope.RDB, bytes -> append(file, bytes))) {
             while (source.read(part.clear()) >= 0) {
-                part.flip();
-                while (part.hasRemaining()) {
-                    length += file.write(part);
+                plainLength += part.flip().remaining();
+                if (compressor == null) {
+                    append(file, part);
+                } else {
+                    compressor.write(part);
                 }
                 if (length - synced >= SYNC_BYTES) {
                     file.sync();
@@ -104,12 +118,31 @@ public final class ReceivedFile implements AutoCloseable {
                     }
                 }
             }
+            if (compressor != null) {
+                compressor.finish();
+            }
             file.sync();
+        }
+    }
+
+    private void append(Disk.OpenFile file, ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
+            length += file.write(bytes);
         }
     }
 
     public long length() {
         return length;
+    }
+
+    /** The length of the RDB without {@link #codec}. */
+    public long plainLength() {
+        return plainLength;
+    }
+
+    /** Compresses the whole file; null for none. */
+    public @Nullable Codec codec() {
+        return codec;
     }
 
     /** Reads the file from its beginning. The channel outlasts {@link #moveTo}. */
@@ -120,12 +153,13 @@ public final class ReceivedFile implements AutoCloseable {
     /** Reads the whole file without storing anything. Fails if it is not an RDB that this node can load, or if it has to stop. */
     public Content check(LongPredicate databases, BooleanSupplier stop) throws IOException {
         Survey survey = new Survey();
-        try (ReadableByteChannel source = new StoppableChannel(open(), stop);
-                RdbReader reader = new RdbReader(source, length, true, databases)) {
+        try (ReadableByteChannel source = open(); PlainChannel plain = PlainChannel.ofRdb(source, length);
+                RdbReader reader = new RdbReader(new StoppableChannel(plain, stop), plainLength, true, databases)) {
             reader.streamsInParts().read(survey);
-            if (reader.position() < length) {
+            if (reader.position() < plainLength) {
                 throw new IOException("there are bytes after the end of the RDB");
             }
+            plain.finish();
         }
         RdbFacts facts = survey.facts;
         String refusal = LoadCompression.refusal(facts);
@@ -164,7 +198,7 @@ public final class ReceivedFile implements AutoCloseable {
         private long valueBytes;
         /** The values that the load would compress with a dictionary of its own. The other sums lack them. */
         private long compressibleBytes;
-        private final BoundedSample<byte[]> sample = new BoundedSample<>(SAMPLE_BYTES, new SplittableRandom(length));
+        private final BoundedSample<byte[]> sample = new BoundedSample<>(SAMPLE_BYTES, new SplittableRandom(plainLength));
         private boolean trains;
         private long mostBytes;
 

@@ -197,7 +197,8 @@ public final class Saves {
     }
 
     private Optional<RdbStream> stream(Consumer<Throwable> outcome, Runnable released) {
-        Optional<RdbStream> begun = snapshots.stream(RdbForm.FILE, this::cut, file(outcome, released));
+        RdbForm form = RdbForm.FILE.with(snapshots.codecs().next());
+        Optional<RdbStream> begun = snapshots.stream(form, this::cut, file(form, outcome, released));
         begun.ifPresent(_ -> state.updateAndGet(SaveState::begun));
         // A client that is told that the save has begun knows that later changes are not in it.
         begun.ifPresent(RdbStream::awaitCut);
@@ -212,7 +213,13 @@ public final class Saves {
         return pointAtTheCut;
     }
 
-    private RdbFile file(Consumer<Throwable> outcome, Runnable released) {
+    private RdbFile file(RdbForm form, Consumer<Throwable> ended, Runnable released) {
+        Consumer<Throwable> outcome = failure -> {
+            if (failure == null) {
+                snapshots.codecs().rdbFileHas(form.codec());
+            }
+            ended.accept(failure);
+        };
         return new RdbFile(disk, budget, target(), own, steady.value(), log, failure -> {
             // a cancelled save does not change the last result
             if (!(failure instanceof InterruptedException)) {
@@ -280,6 +287,7 @@ public final class Saves {
         }
         own.remove();
         file.moveTo(target());
+        snapshots.codecs().rdbFileHas(file.codec());
         own.set(target(), 0);
         scheduled = false;
         cutsSaved = cuts.incrementAndGet();
@@ -393,8 +401,9 @@ public final class Saves {
      */
     public boolean saveHere() {
         boolean[] saved = new boolean[1];
-        RdbFile file = file(failure -> saved[0] = failure == null, () -> { });
-        if (!snapshots.streamHere(RdbForm.FILE, this::cut, file)) {
+        RdbForm form = RdbForm.FILE.with(snapshots.codecs().next());
+        RdbFile file = file(form, failure -> saved[0] = failure == null, () -> { });
+        if (!snapshots.streamHere(form, this::cut, file)) {
             return false;
         }
         if (saved[0]) {

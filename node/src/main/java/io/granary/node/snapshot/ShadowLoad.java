@@ -115,8 +115,8 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             }
             Optional.ofNullable(filling.misplaced.warning()).ifPresent(warnings);
             services.sourceVersion().accumulateAndGet(facts.sourceVersion(), Math::max);
-            loaded = new LoadedRdb(
-                    keys - skipped.count(), expired, facts.replication(), facts.producer(), reader.position(), reader.unread());
+            loaded = new LoadedRdb(keys - skipped.count(), expired, facts.replication(), facts.producer(), reader.sourcePosition(),
+                    reader.codec(), reader.unread());
             return loaded;
         } catch (MemoryExhaustedException _) {
             throw new IOException("the data does not fit into the memory of this node");

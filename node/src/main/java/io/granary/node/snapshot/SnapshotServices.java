@@ -1,6 +1,7 @@
 package io.granary.node.snapshot;
 
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.CollectionSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
@@ -27,7 +28,8 @@ public final class SnapshotServices {
     private final Timer timer;
     private final Clock clock;
     private final Faults faults;
-    private final BooleanSetting packs;
+    private final CodecSettings packing;
+    private final FileCodecs codecs;
     private final BooleanSetting sums;
     private final BooleanSetting skipsDamaged;
     private final Supplier<EvictionPolicy> policy;
@@ -63,7 +65,8 @@ public final class SnapshotServices {
         this.faults = faults;
         this.demand = demand;
         collections = new CollectionSettings(configuration);
-        packs = configuration.flag("rdbcompression");
+        packing = new CodecSettings(configuration);
+        codecs = new FileCodecs(configuration);
         sums = configuration.flag("rdbchecksum");
         skipsDamaged = configuration.flag(SkippedValues.DIRECTIVE);
         decayMinutes = configuration.number("lfu-decay-time");
@@ -122,7 +125,11 @@ public final class SnapshotServices {
 
     /** Whether long strings are compressed: {@code rdbcompression}. */
     boolean packs() {
-        return packs.value();
+        return packing.packsStrings();
+    }
+
+    FileCodecs codecs() {
+        return codecs;
     }
 
     /** Whether an RDB is written with a checksum, and whether the checksum is verified on loading. */

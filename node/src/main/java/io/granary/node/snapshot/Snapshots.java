@@ -61,6 +61,10 @@ public final class Snapshots implements AutoCloseable {
         pops = pending;
     }
 
+    public FileCodecs codecs() {
+        return services.codecs();
+    }
+
     /** Whether this node or its primary is importing slots. */
     public boolean slotsArrive() {
         return !services.keyspace().hidden().isEmpty();

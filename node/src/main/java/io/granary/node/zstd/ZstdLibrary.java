@@ -1,20 +1,11 @@
 package io.granary.node.zstd;
 
-import com.github.luben.zstd.util.ZstdVersion;
-import java.io.File;
-import java.io.IOException;
-import java.io.InputStream;
-import java.lang.foreign.Arena;
+import io.granary.persistence.codec.NativeLibrary;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZstdLibrary {
 
-    private static final Loaded LIBRARY = load();
-
     /** Why the library could not be loaded, or null. */
-    static final @Nullable String FAILURE = LIBRARY.failure();
+    static final @Nullable String FAILURE = NativeLibrary.zstd().failure();
 
     private static final MethodHandle CALL = Linker.nativeLinker().downcallHandle(FunctionDescriptor.of(ValueLayout.JAVA_LONG,
             ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
@@ -63,7 +52,7 @@ final class ZstdLibrary {
         private final MemorySegment symbol;
 
         Call(String name) {
-            symbol = Objects.requireNonNull(LIBRARY.symbols(), FAILURE).findOrThrow(name);
+            symbol = NativeLibrary.zstd().find(name);
         }
 
         long with(long first, long second) {
@@ -77,47 +66,5 @@ final class ZstdLibrary {
                 throw new IllegalStateException("a call of Zstandard failed: " + this, failure);
             }
         }
-    }
-
-    /** The symbols of the library, or the reason why it has not loaded. */
-    private record Loaded(@Nullable SymbolLookup symbols, @Nullable String failure) {}
-
-    /**
-     * The distribution has the library below {@code java.library.path}, because some hosts execute nothing from {@code /tmp}. A program
-     * that embeds nodes has it in a jar.
-     */
-    private static Loaded load() {
-        String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
-        String name = (system.startsWith("mac") ? "darwin" : system) + "/" + System.getProperty("os.arch") + "/"
-                + System.mapLibraryName("zstd-jni-" + ZstdVersion.VERSION);
-        try {
-            for (String directory : System.getProperty("java.library.path", "").split(File.pathSeparator, -1)) {
-                Path file = Path.of(directory, name);
-                if (file.isAbsolute() && Files.exists(file)) {
-                    return open(file);
-                }
-            }
-            return openResource(name);
-        } catch (IOException | IllegalArgumentException | IllegalCallerException failure) {
-            return new Loaded(null, "compression needs the native library " + name + ", which does not load: " + failure.getMessage());
-        }
-    }
-
-    private static Loaded openResource(String name) throws IOException {
-        try (InputStream packed = ZstdLibrary.class.getClassLoader().getResourceAsStream(name)) {
-            if (packed == null) {
-                throw new IOException("this installation does not contain it");
-            }
-            Path file = Files.createTempFile("granary-zstd", null);
-            try {
-                return open(Files.write(file, packed.readAllBytes()));
-            } finally {
-                Files.delete(file);
-            }
-        }
-    }
-
-    private static Loaded open(Path file) {
-        return new Loaded(SymbolLookup.libraryLookup(file, Arena.global()), null);
     }
 }

@@ -101,8 +101,29 @@ class PowerLossTest {
     }
 
     @Simulated
+    @Tag("system")
+    void anAcknowledgedWriteSurvivesTheRewriteOfACompressedBase() throws IOException, StartFailure {
+        start(APPEND_ONLY + " --appendfsync always --rdbcompression zstd");
+        crashes.promise(write());
+        beginRewrite();
+        crashes.promise(write());
+        endRewrite();
+        requirePromisedWrites(APPEND_ONLY);
+    }
+
+    @Simulated
     void aSavedWriteSurvivesTheNextSave() throws IOException, StartFailure {
-        start("--appendonly no");
+        saveTwice("--appendonly no");
+    }
+
+    @Simulated
+    @Tag("system")
+    void aSavedWriteSurvivesTheNextSaveOfACompressedFile() throws IOException, StartFailure {
+        saveTwice("--appendonly no --rdbcompression lz4");
+    }
+
+    private void saveTwice(String directives) throws IOException, StartFailure {
+        start(directives);
         for (int i = 0; i < 2; i++) {
             write();
             assertThat(client.ask("SAVE").text()).isEqualTo("OK");

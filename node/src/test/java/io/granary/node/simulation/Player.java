@@ -1,7 +1,7 @@
 package io.granary.node.simulation;
 
 import io.granary.node.kit.GenerousWaits;
-import io.granary.node.zstd.Zstd;
+import io.granary.persistence.codec.Codec;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -73,8 +73,8 @@ public final class Player {
         ServerSocket.setSocketFactory(BlockingSocket::new);
         // all simulated threads are virtual, and short searches are to run on them as in a server
         System.setProperty("granary.large-stacks", "true");
-        // unpacking the library draws a random name, which would change the first play that uses it
-        Zstd.unavailable();
+        // unpacking a library draws a random name, which would change the first play that uses it
+        Stream.of(Codec.values()).forEach(Codec::unavailable);
         Thread.ofPlatform().daemon().name("watchdog").start(Player::watch);
         while (true) {
             Play play;

@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.persistence.codec.Envelope;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,9 +15,6 @@ public enum RdbDialect {
 
     /** The length in bytes of the magic and the version together. */
     public static final int HEADER_BYTES = 9;
-
-    /** Since Valkey 9.2, {@code rdbcompression} can put a whole RDB into an envelope, the Valkey Compressed Stream. */
-    private static final String COMPRESSED = "VCS";
 
     private static final String GZIP = "\037\213";
 
@@ -51,15 +49,11 @@ public enum RdbDialect {
 
     /** Whether a file is an RDB that begins with these characters: the first {@link #HEADER_BYTES}, or all if there are fewer. */
     public static boolean isHeader(String beginning) {
-        return ofHeader(beginning) != null || beginning.startsWith(COMPRESSED);
+        return ofHeader(beginning) != null || beginning.startsWith(Envelope.MAGIC);
     }
 
-    /** The name of the compression with which a file begins, and how to get a plain RDB; null if none is known. */
+    /** The name of a compression that no RDB has, and how to get a plain RDB; null if the file does not begin with one. */
     public static @Nullable String compression(String beginning) {
-        if (beginning.startsWith(COMPRESSED)) {
-            return "this RDB is a Valkey Compressed Stream (rdbcompression lz4 or zstd), which this version cannot read. At Valkey, run "
-                    + "CONFIG SET rdbcompression yes, and then SAVE, or BGREWRITEAOF for an append-only file";
-        }
         return beginning.startsWith(GZIP) ? "this is no RDB, but a file of gzip. Unpack it with gunzip" : null;
     }
 

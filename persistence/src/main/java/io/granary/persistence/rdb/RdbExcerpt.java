@@ -2,7 +2,9 @@ package io.granary.persistence.rdb;
 
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.function.Predicate;
 
@@ -13,32 +15,38 @@ import java.util.function.Predicate;
 public final class RdbExcerpt implements RdbVisitor {
 
     private static final int NO_DATABASE = -1;
+    private static final int BUFFER_BYTES = 64 * 1024;
 
     private final RdbReader reader;
-    private final MemorySegment source;
+    private final ReadableByteChannel source;
+    private final MemorySegment buffer;
     private final RdbOutput out;
     private final Predicate<RdbEntry> wanted;
     /** The end of the last part of the source that was copied or left out. */
-    private long done = RdbDialect.HEADER_BYTES;
+    private long done;
+    /** The bytes in the buffer that follow {@link #done}. */
+    private MemorySegment buffered = MemorySegment.NULL;
     private int selected = NO_DATABASE;
     private boolean hasLastKey;
 
-    private RdbExcerpt(RdbReader reader, MemorySegment source, RdbOutput out, Predicate<RdbEntry> wanted) {
+    private RdbExcerpt(RdbReader reader, ReadableByteChannel source, MemorySegment buffer, RdbOutput out, Predicate<RdbEntry> wanted) {
         this.reader = reader;
         this.source = source;
+        this.buffer = buffer;
         this.out = out;
         this.wanted = wanted;
     }
 
     /**
      * @param reader has not read anything yet
-     * @param source the bytes that the reader will read
+     * @param source the plain bytes that the reader will read, from a second channel
      */
-    public static void write(RdbReader reader, MemorySegment source, Predicate<RdbEntry> wanted, WritableByteChannel target)
+    public static void write(RdbReader reader, ReadableByteChannel source, Predicate<RdbEntry> wanted, WritableByteChannel target)
             throws IOException {
-        try (RdbOutput out = new RdbOutput(target, false, true)) {
-            out.bytes(source, 0, Math.min(RdbDialect.HEADER_BYTES, source.byteSize()));
-            reader.read(new RdbExcerpt(reader, source, out, wanted));
+        try (RdbOutput out = new RdbOutput(target, false, true); Arena arena = Arena.ofConfined()) {
+            RdbExcerpt excerpt = new RdbExcerpt(reader, source, arena.allocate(BUFFER_BYTES), out, wanted);
+            excerpt.pass(RdbDialect.HEADER_BYTES, true);
+            reader.read(excerpt);
             out.unsignedByte(RdbFormat.EOF);
             out.littleEndianLong(out.checksum());
             out.flush();
@@ -69,19 +77,34 @@ public final class RdbExcerpt implements RdbVisitor {
     }
 
     @Override
-    public void sizes(int database, long keys, long expiring) {
-        done = reader.position();
+    public void sizes(int database, long keys, long expiring) throws IOException {
+        pass(false);
     }
 
     @Override
-    public void function(NativeBytes code) {
-        done = reader.position();
+    public void function(NativeBytes code) throws IOException {
+        pass(false);
     }
 
     private void pass(boolean copy) throws IOException {
-        if (copy) {
-            out.bytes(source, done, reader.position() - done);
+        pass(reader.position(), copy);
+    }
+
+    private void pass(long end, boolean copy) throws IOException {
+        while (done < end) {
+            if (buffered.byteSize() == 0) {
+                int read = source.read(buffer.asByteBuffer());
+                if (read < 0) {
+                    throw new RdbException("the RDB ends in the middle", done);
+                }
+                buffered = buffer.asSlice(0, read);
+            }
+            long count = Math.min(end - done, buffered.byteSize());
+            if (copy) {
+                out.bytes(buffered, 0, count);
+            }
+            buffered = buffered.asSlice(count);
+            done += count;
         }
-        done = reader.position();
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.persistence.codec.CodecException;
 import io.granary.resp.Segments;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
@@ -44,7 +45,7 @@ final class RdbInput implements AutoCloseable {
     private final @Nullable ReadableByteChannel channel;
     private final @Nullable ByteBuffer window;
     private final MemorySegment buffer;
-    private final long total;
+    private long total;
     private final long stringBytesMax;
 
     private boolean producerCounts;
@@ -76,6 +77,11 @@ final class RdbInput implements AutoCloseable {
         end = offset + length;
         total = length;
         this.stringBytesMax = Math.min(stringBytesMax, RdbFormat.STRING_BYTES_MAX);
+    }
+
+    /** Notes that the channel has more bytes than its compressed source. */
+    void forgetTotal() {
+        total = UNKNOWN;
     }
 
     /** Notes that streams of this RDB have counts behind their producers. */
@@ -133,7 +139,11 @@ final class RdbInput implements AutoCloseable {
         if (channel != null && window != null) {
             checksum();
             window.clear();
-            read = channel.read(window);
+            try {
+                read = channel.read(window);
+            } catch (CodecException corrupt) {
+                throw refusal(String.valueOf(corrupt.getMessage()));
+            }
         }
         if (read <= 0) {
             throw refusal("the RDB ends in the middle");

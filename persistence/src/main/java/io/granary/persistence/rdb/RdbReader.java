@@ -1,5 +1,8 @@
 package io.granary.persistence.rdb;
 
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.CodecException;
+import io.granary.persistence.codec.PlainChannel;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
@@ -8,13 +11,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one RDB of any version from a file or a stream, key by key. A new version of the format adds types and opcodes, and
  * leaves the others as they are. If this version of Granary does not support the type of a value, the reader throws an error
  * with the name of the type and the key. To skip the value would silently lose data.
  *
- * <p>The reader may read up to one buffer beyond the end of the RDB. {@link #unread()} returns these bytes. For one thread.
+ * <p>The RDB may be compressed as a whole. The reader may read up to one buffer beyond its end. {@link #unread()} returns these bytes. For
+ * one thread.
  */
 public final class RdbReader implements AutoCloseable {
 
@@ -25,6 +30,7 @@ public final class RdbReader implements AutoCloseable {
     private static final int SHOWN_KEY_CHARS_MAX = 128;
     private static final int SECOND_MS = 1000;
 
+    private final PlainChannel plain;
     private final RdbInput in;
     private final boolean verify;
     private final LongPredicate databases;
@@ -49,7 +55,8 @@ public final class RdbReader implements AutoCloseable {
      * @param databases returns whether this node has a place for the database with a number that is not negative
      */
     public RdbReader(ReadableByteChannel source, long bytes, boolean verify, LongPredicate databases) {
-        in = new RdbInput(source, bytes);
+        plain = PlainChannel.ofRdb(source, bytes == UNKNOWN_LENGTH ? 0 : bytes);
+        in = new RdbInput(plain, bytes);
         this.verify = verify;
         this.databases = databases;
     }
@@ -72,6 +79,20 @@ public final class RdbReader implements AutoCloseable {
             }
         }
         checksum();
+        if (codec() != null) {
+            endOfFrame();
+        }
+    }
+
+    private void endOfFrame() throws IOException {
+        if (in.unread().length > 0) {
+            throw in.refusal("there are bytes after the end of the RDB");
+        }
+        try {
+            plain.finish();
+        } catch (CodecException corrupt) {
+            throw in.refusal(String.valueOf(corrupt.getMessage()));
+        }
     }
 
     /** Reads only the facts at the beginning of the RDB. Use this method instead of {@link #read}. */
@@ -93,20 +114,33 @@ public final class RdbReader implements AutoCloseable {
         return this;
     }
 
-    /** The number of bytes of the RDB that were read so far. */
+    /** The number of bytes of the RDB that were read so far, without compression. */
     public long position() {
         return in.position();
     }
 
+    /** As {@link #position}, in bytes of the source. In a compressed RDB it may be ahead by one block. */
+    public long sourcePosition() {
+        return codec() == null ? in.position() : plain.compressedBytes();
+    }
+
+    /** The codec that compresses the whole RDB, or null. Known when reading has begun. */
+    public @Nullable Codec codec() {
+        return plain.codec();
+    }
+
     /** The bytes after the RDB that were already read from the source. */
     public byte[] unread() {
-        return in.unread();
+        return codec() == null ? in.unread() : plain.unread();
     }
 
     private void header() throws IOException {
         byte[] first = new byte[RdbDialect.HEADER_BYTES];
         for (int i = 0; i < first.length; i++) {
             first[i] = (byte) in.unsignedByte();
+        }
+        if (codec() != null) {
+            in.forgetTotal();
         }
         String header = new String(first, StandardCharsets.ISO_8859_1);
         RdbDialect found = RdbDialect.ofHeader(header);
@@ -295,7 +329,8 @@ public final class RdbReader implements AutoCloseable {
         }
         long computed = in.checksum();
         long written = in.littleEndianLong();
-        if (verify && written != 0 && written != computed) {
+        // Valkey leaves the checksum of a compressed RDB to its frame
+        if (verify && codec() == null && written != 0 && written != computed) {
             throw in.refusal("RDB CRC error, the checksum is wrong: the RDB has " + Long.toHexString(written)
                     + ", its content " + Long.toHexString(computed));
         }
@@ -304,6 +339,7 @@ public final class RdbReader implements AutoCloseable {
     @Override
     public void close() {
         in.close();
+        plain.close();
         entry.close();
         text.close();
     }

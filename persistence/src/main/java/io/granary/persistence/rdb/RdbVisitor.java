@@ -24,7 +24,7 @@ public interface RdbVisitor {
     default void auxiliary(String name, NativeBytes value) throws IOException {}
 
     /** The number of keys in a database, and of those with an expiry. Both are only hints. They come before the keys. */
-    default void sizes(int database, long keys, long expiring) {}
+    default void sizes(int database, long keys, long expiring) throws IOException {}
 
     /** The code of a function library. */
     default void function(NativeBytes code) throws IOException {}

@@ -3,9 +3,14 @@ package io.granary.persistence.rdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
 import io.granary.slots.packed.NativeBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -14,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What files say that others have written. */
@@ -64,9 +70,29 @@ final class RdbReaderTest {
         Notes notes = new Notes();
         try (RdbReader reader = new RdbReader(Bytes.trickle(file, 5), file.length, true, 16)) {
             reader.read(notes);
-            assertThat(reader.position()).isEqualTo(file.length);
+            assertThat(reader.sourcePosition()).isEqualTo(file.length);
         }
         return notes.lines;
+    }
+
+    private static byte[] compressed(Codec codec, byte[] plain) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try (Compressor compressor = Compressor.of(codec, Envelope.RDB, Compressor.Target.of(Channels.newChannel(file)))) {
+            compressor.write(ByteBuffer.wrap(plain));
+            compressor.finish();
+        }
+        return file.toByteArray();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCompressedFileHasTheSameContentAndEndsWithItsFrame(Codec codec) throws IOException {
+        byte[] file = compressed(codec, OF_REDIS);
+        assertThat(read(file)).isEqualTo(read(OF_REDIS));
+        assertThatThrownBy(() -> read(Arrays.copyOf(file, file.length - 1))).isInstanceOf(RdbException.class)
+                .hasMessageContaining("the compressed data is truncated");
+        assertThatThrownBy(() -> read(compressed(codec, Arrays.copyOf(OF_REDIS, OF_REDIS.length + 1)))).isInstanceOf(RdbException.class)
+                .hasMessageContaining("after the end of the RDB");
     }
 
     /** A file of these bytes between header and end, without a checksum. */
@@ -177,8 +203,7 @@ final class RdbReaderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "REDIS0000, no version", "VALKEY011, no version", "REDISabcd, no version", "HELLO0011, this is no RDB",
-        "VCS111111, CONFIG SET rdbcompression yes"
+        "REDIS0000, no version", "VALKEY011, no version", "REDISabcd, no version", "HELLO0011, this is no RDB"
     })
     void otherFilesAreRefused(String header, String reason) {
         assertThatThrownBy(() -> read(file(header))).isInstanceOf(RdbException.class)

@@ -1,5 +1,10 @@
 package io.granary.tools.backup;
 
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.CodecException;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
+import io.granary.persistence.codec.PlainChannel;
 import io.granary.persistence.rdb.CompressionField;
 import io.granary.persistence.rdb.Crc64;
 import io.granary.persistence.rdb.RdbDialect;
@@ -15,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -24,11 +30,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Works on an RDB as a file. */
 final class RdbFile {
 
     private static final int CHECKSUM_BYTES = 8;
+    private static final int TAIL_BYTES = 1 + CHECKSUM_BYTES;
     private static final byte END = (byte) 0xFF;
     private static final int PIECE_BYTES = 1 << 20;
     private static final int FACT_CHARS_MAX = 256;
@@ -41,33 +49,73 @@ final class RdbFile {
      * @throws IOException that names the file and what is wrong with it
      */
     static void check(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ); Arena arena = Arena.ofConfined()) {
-            long bytes = channel.size();
-            String header = StandardCharsets.ISO_8859_1.decode(read(channel, 0, RdbDialect.HEADER_BYTES)).toString();
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+                PlainChannel plain = PlainChannel.ofRdb(channel, channel.size()); Arena arena = Arena.ofConfined()) {
+            MemorySegment piece = arena.allocate(PIECE_BYTES, ValueLayout.JAVA_LONG.byteAlignment());
+            ByteBuffer window = piece.asByteBuffer();
+            boolean more = fill(window, plain);
+            String header = StandardCharsets.ISO_8859_1.decode(window.slice(0, Math.min(window.position(), RdbDialect.HEADER_BYTES)))
+                    .toString();
             String compression = RdbDialect.compression(header);
             if (compression != null) {
                 throw new IOException(file + ": " + compression);
             }
-            if (bytes < RdbDialect.HEADER_BYTES + 1 + CHECKSUM_BYTES || !RdbDialect.isHeader(header)) {
+            if (window.position() < RdbDialect.HEADER_BYTES + TAIL_BYTES || !RdbDialect.isHeader(header)) {
                 throw new IOException(file + " is no RDB");
             }
-            ByteBuffer tail = read(channel, bytes - CHECKSUM_BYTES - 1, CHECKSUM_BYTES + 1);
-            if (tail.get() != END) {
+            long sum = 0;
+            while (more) {
+                // the last bytes stay in the window, because they may be the tail
+                sum = Crc64.update(sum, piece, 0, PIECE_BYTES - TAIL_BYTES);
+                more = fill(window.position(PIECE_BYTES - TAIL_BYTES).compact(), plain);
+            }
+            int checksumAt = window.position() - CHECKSUM_BYTES;
+            if (window.get(checksumAt - 1) != END) {
                 throw new IOException(file + " ends in the middle");
             }
-            long written = tail.order(ByteOrder.LITTLE_ENDIAN).getLong();
-            if (written != 0 && written != checksum(channel, bytes - CHECKSUM_BYTES, arena)) {
+            long written = window.order(ByteOrder.LITTLE_ENDIAN).getLong(checksumAt);
+            if (plain.codec() == null && written != 0 && written != Crc64.update(sum, piece, 0, checksumAt)) {
                 throw new IOException(file + " is damaged: its checksum is wrong");
             }
+        } catch (CodecException corrupt) {
+            throw new IOException(file + ": " + corrupt.getMessage(), corrupt);
         }
     }
 
-    /** Writes a durable RDB with some keys of another one. */
+    /** Returns false if the source has ended before the buffer was full. */
+    private static boolean fill(ByteBuffer buffer, PlainChannel source) throws IOException {
+        while (buffer.hasRemaining()) {
+            if (source.read(buffer) < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Writes a durable RDB with some keys of another one, and with its codec. */
     static void excerpt(Path whole, Path excerpt, Predicate<RdbEntry> wanted) throws IOException {
-        try (FileChannel in = FileChannel.open(whole, StandardOpenOption.READ); Arena arena = Arena.ofConfined();
-                RdbReader reader = new RdbReader(in, in.size(), true, Integer.MAX_VALUE); DiskOutput out = DiskOutput.to(excerpt)) {
-            RdbExcerpt.write(reader, in.map(FileChannel.MapMode.READ_ONLY, 0, in.size(), arena), wanted, Channels.newChannel(out));
+        Codec codec = codec(whole);
+        try (FileChannel in = FileChannel.open(whole, StandardOpenOption.READ);
+                RdbReader reader = new RdbReader(in, in.size(), true, Integer.MAX_VALUE);
+                FileChannel again = FileChannel.open(whole, StandardOpenOption.READ);
+                PlainChannel plain = PlainChannel.ofRdb(again, again.size()); DiskOutput out = DiskOutput.to(excerpt)) {
+            WritableByteChannel target = Channels.newChannel(out);
+            if (codec == null) {
+                RdbExcerpt.write(reader, plain, wanted, target);
+            } else {
+                try (Compressor compressor = Compressor.of(codec, Envelope.RDB, Compressor.Target.of(target))) {
+                    RdbExcerpt.write(reader, plain, wanted, compressor);
+                    compressor.finish();
+                }
+            }
             out.sync();
+        }
+    }
+
+    private static @Nullable Codec codec(Path file) throws IOException {
+        try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ); RdbReader reader = new RdbReader(in, in.size(), false, 0)) {
+            reader.readFacts((_, _) -> { });
+            return reader.codec();
         }
     }
 
@@ -87,31 +135,5 @@ final class RdbFile {
             reader.readFacts((field, value) -> Optional.ofNullable(CompressionField.parse(field, value)).ifPresent(states::add));
         }
         return states;
-    }
-
-    private static ByteBuffer read(FileChannel channel, long from, int count) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(count);
-        while (bytes.hasRemaining()) {
-            if (channel.read(bytes, from + bytes.position()) < 0) {
-                break;
-            }
-        }
-        return bytes.flip();
-    }
-
-    private static long checksum(FileChannel channel, long bytes, Arena arena) throws IOException {
-        MemorySegment piece = arena.allocate(PIECE_BYTES, ValueLayout.JAVA_LONG.byteAlignment());
-        long sum = 0;
-        long at = 0;
-        while (at < bytes) {
-            ByteBuffer window = piece.asSlice(0, Math.min(PIECE_BYTES, bytes - at)).asByteBuffer();
-            int count = channel.read(window, at);
-            if (count <= 0) {
-                throw new IOException("the file became shorter while it was read");
-            }
-            sum = Crc64.update(sum, piece, 0, count);
-            at += count;
-        }
-        return sum;
     }
 }

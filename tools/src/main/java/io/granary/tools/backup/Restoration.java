@@ -171,7 +171,7 @@ public final class Restoration {
 
     private void written(Path file, RdbReader reader, long someKeys) {
         keys.addAndGet(someKeys);
-        read.put(file, reader.position());
+        read.put(file, reader.sourcePosition());
     }
 
     /** How much of the files is done, from 0 to 1. */

@@ -23,6 +23,7 @@ final class Snapshot implements AutoCloseable {
         try {
             connection.ask("REPLCONF", "capa", "eof");
             connection.ask("REPLCONF", "rdb-only", "1");
+            connection.acceptCompressedSnapshot();
         } catch (IOException e) {
             connection.close();
             throw e;

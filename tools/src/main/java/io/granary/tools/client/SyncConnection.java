@@ -5,6 +5,7 @@ import io.granary.node.replication.Handshake;
 import io.granary.node.replication.Handshake.Introduction;
 import io.granary.node.replication.Handshake.Step;
 import io.granary.node.replication.Handshake.Wish;
+import io.granary.persistence.codec.Codec;
 import io.granary.resp.RequestEncoder;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -92,6 +93,13 @@ public final class SyncConnection implements AutoCloseable {
                     return step;
                 }
             }
+        }
+    }
+
+    /** Lets a Granary node compress the snapshot as it compresses its own files. Other servers ignore the capability. */
+    public void acceptCompressedSnapshot() throws IOException {
+        if (Codec.areAllAvailable()) {
+            ask("REPLCONF", "capa", Handshake.capability(Codec.ZSTD));
         }
     }
 

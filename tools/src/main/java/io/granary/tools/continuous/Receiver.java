@@ -159,6 +159,7 @@ final class Receiver implements AutoCloseable {
         if (!kept.startsWith("+OK")) {
             throw new DiskFailure(new IOException("the node does not support continuous backups (" + kept.substring(1) + ")"));
         }
+        primary.acceptCompressedSnapshot();
         Recording former = recording;
         Step answer;
         if (former == null) {

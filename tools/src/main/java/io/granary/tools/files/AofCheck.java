@@ -116,6 +116,11 @@ public final class AofCheck {
         manifest = shorter;
     }
 
+    /** Whether a file has no valid part because its snapshot has none. Without the snapshot, a node would start without its data. */
+    public boolean lacksSnapshot(FileReport report) throws IOException {
+        return report.goodBytes() == 0 && beginsWithSnapshot(folder.resolve(report.name()));
+    }
+
     /** Truncates a file to its valid part. */
     public void cut(FileReport report) throws IOException {
         try (FileChannel file = FileChannel.open(folder.resolve(report.name()), StandardOpenOption.WRITE)) {

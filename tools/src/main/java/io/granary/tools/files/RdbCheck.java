@@ -1,5 +1,6 @@
 package io.granary.tools.files;
 
+import io.granary.persistence.codec.Codec;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbEntry;
@@ -53,11 +54,12 @@ public final class RdbCheck implements RdbVisitor {
             String name = String.valueOf(file.getFileName());
             try {
                 reader.streamsInParts().read(seen);
-                return new FileReport(name, reader.position(), reader.position(), seen.keys, seen.expiring, 0, false, null,
-                        seen.remarks());
+                return new FileReport(name, reader.sourcePosition(), reader.sourcePosition(), seen.keys, seen.expiring, 0, false, null,
+                        seen.remarks(reader.codec()));
             } catch (RdbException damage) {
-                return new FileReport(
-                        name, source.size(), damage.offset(), seen.keys, seen.expiring, 0, false, damage.getMessage(), List.of());
+                // no part of a frame is valid without its end
+                return new FileReport(name, source.size(), reader.codec() == null ? damage.offset() : 0,
+                        seen.keys, seen.expiring, 0, false, damage.getMessage(), List.of());
             }
         }
     }
@@ -105,8 +107,11 @@ public final class RdbCheck implements RdbVisitor {
         }
     }
 
-    private List<String> remarks() {
+    private List<String> remarks(@Nullable Codec codec) {
         List<String> remarks = new ArrayList<>(leftOut);
+        if (codec != null) {
+            remarks.add("it is compressed with " + codec.word() + ", which Redis, and Valkey before 9.2, cannot read");
+        }
         if (databases > DATABASES_OF_NODE) {
             remarks.add("a node needs " + databases + " databases for it");
         }

@@ -56,6 +56,8 @@ final class CheckAofCommand implements Callable<Integer> {
         if (check.misses(last)) {
             consent.require(screen, last.name() + " does not exist. Start without the changes that it may have contained?");
             check.forget(last);
+        } else if (check.lacksSnapshot(last)) {
+            throw new IOException("the compressed snapshot in " + last.name() + " is corrupt, and cannot be cut. Restore a backup");
         } else if (last.goodBytes() < last.bytes()) {
             consent.require(screen, "Cut " + last.name() + " from " + last.bytes() + " to " + last.goodBytes() + " bytes?");
             check.cut(last);

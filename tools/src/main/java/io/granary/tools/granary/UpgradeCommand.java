@@ -63,7 +63,8 @@ final class UpgradeCommand implements Callable<Integer> {
     private boolean sameVersion;
 
     @Option(names = "--to-version", paramLabel = "VERSION",
-            description = "the installed version, such as 0.6.0. Use it for every downgrade")
+            description = "the installed version, such as 0.6.0. Use it for every downgrade. A cluster with lz4 or zstd in "
+                    + "rdbcompression or repl-compression requires this option")
     private @Nullable String version;
 
     @Option(names = "--ignore-unsaved", description = "restart nodes even if they would lose unsaved settings or users")
@@ -89,6 +90,9 @@ final class UpgradeCommand implements Callable<Integer> {
         Survey survey = options.cluster(node).members();
         requireOneCommandEach(survey, command);
         VersionCheck.requireRestartable(survey, version);
+        if (version == null) {
+            VersionCheck.requireRestartableByAnyVersion(survey);
+        }
         List<Address> seeds = survey.reports().stream().map(NodeReport::address).filter(address -> address.port() != 0).toList();
         Instant begun = since != null ? since : RollingUpgrade.beginning(survey);
         touched = since != null;

@@ -27,6 +27,26 @@ public final class VersionCheck {
             throw new ClusterUnhealthy("Granary " + Version.GRANARY + " cannot share a cluster with " + target + ". Downgrade to "
                     + VersionFloor.VERSION + " first, and continue with the tools of that release");
         }
+        if (target != null && target.startsWith("0.6.")) {
+            requireNoCodecs(survey, "");
+        }
+    }
+
+    /** An operator who names no version may have installed one that cannot read the files. */
+    public static void requireRestartableByAnyVersion(Survey survey) throws ClusterUnhealthy {
+        requireNoCodecs(survey, "Name the installed version with --to-version. ");
+    }
+
+    private static void requireNoCodecs(Survey survey, String advice) throws ClusterUnhealthy {
+        for (NodeReport node : survey.answering()) {
+            String codecs = node.info().text("codecs_in_use");
+            if (!codecs.isEmpty()) {
+                throw new ClusterUnhealthy(node.address() + " has compression that 0.6.0 cannot read (" + codecs + "). " + advice
+                        + "To downgrade, remove rdbcompression and repl-compression from the configuration files, run "
+                        + survey.command("call", "CONFIG SET rdbcompression yes repl-compression no")
+                        + ", and replace the files with BGSAVE and, with appendonly yes, BGREWRITEAOF");
+            }
+        }
     }
 
     /** Requires that no node is below the {@link VersionFloor}. */

@@ -53,10 +53,10 @@ class RestoreIntoAnotherShapeTest extends EmbeddedStories {
     }
 
     @Test
-    void aCompressedFileOfValkeyNamesTheWayOut() throws IOException {
+    void aCorruptCompressedFileIsRefused() throws IOException {
         cluster = EmbeddedCluster.start(1);
         Path file = Files.writeString(folder.resolve("dump.rdb"), "VCS\1\1\0\1 and a frame of LZ4");
-        assertThat(Run.expecting(1, "restore", cluster.node(0).address(), file.toString()).err()).contains("CONFIG SET rdbcompression yes");
+        assertThat(Run.expecting(1, "restore", cluster.node(0).address(), file.toString()).err()).contains("compressed data is corrupt");
     }
 
     /** The first file is long, so that it is still being read when the second one fails. */

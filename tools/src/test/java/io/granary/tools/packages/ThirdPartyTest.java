@@ -86,8 +86,8 @@ class ThirdPartyTest {
             if (platform.find()) {
                 String library = name.replace("-boringssl-static", "").replace('-', '_');
                 listed.add(onlyFile("native/**/lib" + library + "*_" + platform.group(2) + ".*"));
-            } else if (name.equals("zstd-jni")) {
-                List<Path> builds = files(lib, "native/**/libzstd-jni-" + component.get("version").asText() + ".so");
+            } else if (name.equals("zstd-jni") || name.equals("lz4-java")) {
+                List<Path> builds = files(lib, "native/**/lib" + name + "{,-" + component.get("version").asText() + "}.so");
                 assertThat(builds).as("the builds of %s", name).isNotEmpty();
                 listed.addAll(builds);
             } else if (!name.equals("netty-all")) {

@@ -120,6 +120,20 @@ class RolloutTest {
     }
 
     @Test
+    void noPodIsDowngradedWhileAFileIsCompressed() throws IOException {
+        addPod(true, true);
+        image = "granary:0.6.0";
+        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
+            node.call("CONFIG", "SET", "rdbcompression", "zstd");
+            node.call("SAVE");
+            node.call("CONFIG", "SET", "rdbcompression", "yes");
+            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("(rdb_file=zstd)");
+            node.call("SAVE");
+        }
+        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
+    }
+
+    @Test
     void noPodIsDowngradedBelowTheVersionFloor() throws IOException {
         addPod(true, true);
         image = "registry:5000/granary:0.5.0@sha256:abc";

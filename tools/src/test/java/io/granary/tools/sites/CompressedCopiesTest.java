@@ -33,6 +33,7 @@ class CompressedCopiesTest extends TwoSites {
     private void fill(Shape shape, Shape ofOther) {
         start(shape, ofOther, "--save", "", "--repl-backlog-size", "256kb", "--rdbcompression", "no");
         configure(eu, "compression", "yes");
+        configure(eu, "rdbcompression", "zstd");
         write(1);
         settle();
         configure(eu, "maxmemory", MAXMEMORY);

@@ -1,9 +1,11 @@
 package io.granary.node.replication.replicas;
 
+import io.granary.persistence.codec.Codec;
 import io.granary.slots.packed.ListpackDialect;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A full sync that writes the snapshot to a file before sending it. It is for replicas that must know the length first, and for
@@ -18,6 +20,7 @@ final class FiledSync extends FullSync {
     private final ListpackDialect dialect;
     private final int version;
     private final int standaloneServer;
+    private final @Nullable Codec codec;
     private SnapshotFile file;
     private long syncedBytes;
 
@@ -28,12 +31,13 @@ final class FiledSync extends FullSync {
         dialect = links.getFirst().terms().dialect();
         version = FullSyncs.version(links);
         standaloneServer = links.getFirst().terms().standaloneServer();
+        codec = links.getFirst().snapshotCodec();
     }
 
     /** Adds a replica. Returns false if it is too late, or if the replica needs another snapshot. */
     synchronized boolean join(ReplicaLink link) {
         return !isOver() && filtered == link.terms().filtered() && link.level().includes(level())
-                && link.databases() >= databases() && link.terms().dialect() == dialect
+                && link.databases() >= databases() && link.terms().dialect() == dialect && link.snapshotCodec() == codec
                 && FullSyncs.version(List.of(link)) == version && link.terms().standaloneServer() == standaloneServer && admit(link);
     }
 

@@ -70,7 +70,8 @@ final class FullSyncs {
                 .orElse(waiting.getFirst());
         return waiting.stream().filter(link -> link.terms().filtered() == first.terms().filtered()
                 && link.terms().distant() == first.terms().distant() && link.terms().dialect() == first.terms().dialect()
-                && link.terms().standaloneServer() == first.terms().standaloneServer()).toList();
+                && link.terms().standaloneServer() == first.terms().standaloneServer()
+                && link.snapshotCodec() == first.snapshotCodec()).toList();
     }
 
     private boolean due(List<ReplicaLink> group) {
@@ -97,7 +98,7 @@ final class FullSyncs {
         boolean streams = streams(group);
         FullSync sync = streams ? new StreamedSync(replicas, group, marks.get()) : new FiledSync(replicas, group, filtered);
         RdbForm form = new RdbForm(version(group), !filtered, false, false, sync.level(), sync.databases(),
-                group.getFirst().terms().standaloneServer(), group.getFirst().terms().dialect());
+                group.getFirst().terms().standaloneServer(), group.getFirst().terms().dialect(), group.getFirst().snapshotCodec());
         Optional<RdbStream> begun = snapshots.stream(form, sync::cut, sync);
         if (begun.isPresent()) {
             replicas.log().notice("Starting BGSAVE for SYNC with target: " + (streams ? "replicas sockets" : "disk"));

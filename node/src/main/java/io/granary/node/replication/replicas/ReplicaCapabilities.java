@@ -4,8 +4,11 @@ import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.WriteQuorum;
+import io.granary.node.config.CodecSettings;
+import io.granary.node.replication.Handshake;
 import io.granary.node.snapshot.RdbForm;
 import io.granary.node.system.VersionFloor;
+import io.granary.persistence.codec.Codec;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.packed.ListpackDialect;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,7 @@ final class ReplicaCapabilities {
     private boolean filtered;
     private boolean backup;
     private boolean distant;
+    private @Nullable Codec codec;
     private int standaloneServer = RdbForm.NO_SERVER;
     private volatile boolean movesSlots;
     private volatile boolean hidesImports;
@@ -96,6 +100,11 @@ final class ReplicaCapabilities {
         }
         if (name.matches(DATABASES + "[0-9]{1,9}")) {
             databases = Integer.parseInt(name.substring(DATABASES.length()));
+        }
+        for (Codec known : Codec.values()) {
+            if (name.equals(Handshake.capability(known))) {
+                codec = known;
+            }
         }
         if (name.startsWith(IDENTITY)) {
             identity = identity(name.substring(IDENTITY.length()));
@@ -250,6 +259,16 @@ final class ReplicaCapabilities {
 
     void distant(boolean on) {
         distant = on;
+    }
+
+    /** The strongest codec that the replica accepts: {@code capa codec:zstd}. Null for none. */
+    @Nullable Codec codec() {
+        return codec;
+    }
+
+    /** The codec of the snapshot, or null. A backup and a standby store it, so they get the codec of this node's files. */
+    @Nullable Codec snapshotCodec(CodecSettings own) {
+        return Codec.common(codec, snapshotOnly || backup ? own.files() : own.replication());
     }
 
     /** Whether the snapshot shall contain no keys: {@code rdb-filter-only} includes only the parts that it names. */

@@ -7,6 +7,7 @@ import io.granary.node.client.ClientThread;
 import io.granary.node.client.Follower;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.replication.LogReader;
+import io.granary.persistence.codec.Codec;
 import io.granary.slots.command.FeatureLevel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -65,6 +66,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     private final ClientSession session;
     private final Channel channel;
     private final ReplicaCapabilities terms;
+    private final @Nullable Codec snapshotCodec;
     /** Whether the replica has used SYNC. Such a replica never acknowledges an offset. */
     private final boolean silent;
     private final long sinceNanos;
@@ -97,6 +99,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         this.session = session;
         this.channel = session.channel();
         this.terms = terms;
+        snapshotCodec = terms.snapshotCodec(replicas.settings().codecs());
         this.silent = silent;
         sender = new LogSender(replicas.acknowledgements(), replicas.counts(), channel,
                 new SendGathering(channel, replicas::nanos, LOOP), this::lost);
@@ -344,10 +347,15 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return ByteBufUtil.writeAscii(channel.alloc(), text);
     }
 
+    /** The codec of this replica's snapshot, or null. */
+    @Nullable Codec snapshotCodec() {
+        return snapshotCodec;
+    }
+
     /** The answer to PSYNC has been written. */
     private void answered() {
         if (terms.distant()) {
-            channel.pipeline().addLast(new Compression(replicas::nanos));
+            channel.pipeline().addLast(new Compression(terms.codec(), replicas::nanos));
         }
     }
 

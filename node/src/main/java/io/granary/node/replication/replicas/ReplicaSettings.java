@@ -1,6 +1,7 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
@@ -30,6 +31,7 @@ final class ReplicaSettings {
     private final LongSupplier dataBytes;
     private final TextSetting outputLimits;
     private final TextSetting folder;
+    private final CodecSettings codecs;
     private volatile OutputBufferLimits.Limit output;
     private volatile long fittedDataBytes;
 
@@ -49,10 +51,15 @@ final class ReplicaSettings {
         goodWanted = configuration.number("min-replicas-to-write");
         goodLagSeconds = configuration.number("min-replicas-max-lag");
         folder = configuration.text("dir");
+        codecs = new CodecSettings(configuration);
         outputLimits = configuration.text("client-output-buffer-limit");
         outputLimits.onChange(this::refreshOutput);
         backlogBytes.onChange(this::refreshOutput);
         refreshOutput();
+    }
+
+    CodecSettings codecs() {
+        return codecs;
     }
 
     /** Lets the default limits follow the memory. For one thread at a time. */

@@ -24,7 +24,7 @@ final class CompressedValues implements ProductionFeature {
 
     @Override
     public List<String> directives() {
-        return List.of("--compression", "yes");
+        return List.of("--compression", "yes", "--rdbcompression", "zstd", "--repl-compression", "zstd");
     }
 
     @Override

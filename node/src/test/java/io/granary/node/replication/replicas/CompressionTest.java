@@ -52,7 +52,7 @@ final class CompressionTest {
     @BeforeEach
     void connect() {
         channel.freezeTime();
-        channel.pipeline().addLast(new Socket(), new Compression(() -> nanos));
+        channel.pipeline().addLast(new Socket(), new Compression(null, () -> nanos));
     }
 
     @AfterEach

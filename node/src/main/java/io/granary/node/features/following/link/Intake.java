@@ -8,10 +8,14 @@ import io.granary.node.replication.Handshake;
 import io.granary.node.replication.Handshake.Introduction;
 import io.granary.node.replication.Handshake.Step;
 import io.granary.node.replication.Handshake.Wish;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.PlainChannel;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -146,7 +150,7 @@ final class Intake implements AutoCloseable {
                     : new Wish(null, -1, false));
             greeted = true;
             listener.connected();
-            try (ReadableByteChannel stream = compressed ? new Decompression(upstream) : upstream) {
+            try (ReadableByteChannel stream = compressed ? PlainChannel.ofCommands(upstream) : upstream) {
                 Copy present;
                 if (answer instanceof Step.FullSync(String id, long offset)) {
                     lineage.admit(primary, id);
@@ -208,8 +212,14 @@ final class Intake implements AutoCloseable {
             upstream.line(LINE_BYTES_MAX);
         }
         boolean distant = kind.isDistant();
-        upstream.send(distant ? RequestEncoder.encode("REPLCONF", "backup", "1", "distant", "1")
-                : RequestEncoder.encode("REPLCONF", "backup", "1"));
+        List<String> words = new ArrayList<>(List.of("REPLCONF", "backup", "1"));
+        if (distant) {
+            words.addAll(List.of("distant", "1"));
+        }
+        if (Codec.areAllAvailable()) {
+            words.addAll(List.of("capa", Handshake.capability(Codec.ZSTD)));
+        }
+        upstream.send(RequestEncoder.encode(words.toArray(String[]::new)));
         return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
     }
 

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.config.CodecSettings;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
@@ -99,6 +100,6 @@ public record LinkServices(
 
     /** A keyspace for commands over several slots. */
     Scratch scratch() {
-        return new Scratch(configuration.flag("rdbcompression"), allocator.get(), new SplittableRandom(clock.nanos()));
+        return new Scratch(new CodecSettings(configuration), allocator.get(), new SplittableRandom(clock.nanos()));
     }
 }

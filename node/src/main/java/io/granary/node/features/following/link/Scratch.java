@@ -3,7 +3,7 @@ package io.granary.node.features.following.link;
 import io.granary.modules.DataCommands;
 import io.granary.node.commands.DumpCommands;
 import io.granary.node.commands.ValuePayload;
-import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.CodecSettings;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
@@ -59,7 +59,7 @@ final class Scratch implements AutoCloseable {
     private final Request request = new Request();
     private final NativeBytes answer = new NativeBytes();
 
-    Scratch(BooleanSetting compression, ByteBufAllocator allocator, SplittableRandom random) {
+    Scratch(CodecSettings compression, ByteBufAllocator allocator, SplittableRandom random) {
         keyspace = new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), DATABASES, false, 1);
         List<List<? extends Command<? super SlotCall>>> families = new ArrayList<>(DataCommands.FAMILIES);
         families.add(new DumpCommands(compression).table());
