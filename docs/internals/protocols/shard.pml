@@ -8,8 +8,8 @@
  * - A folder is set back, unless it has the last copy of the write.
  * - A disk hangs: each step may be left out for any time, and so may a sync.
  *
- * An election and an exclusion are one step each, because exclusion.pml and voters.pml have the voters. The model leaves out the offsets of
- * different histories, and quorums that need only some of the counted replicas.
+ * An election and an exclusion are one step each, because in-sync-votes.pml and voters.pml have the voters. The model leaves out the
+ * offsets of different histories, and quorums that need only some of the counted replicas.
  *
  * Each of these macros weakens a rule, and the checker must then find a loss.
  * The Java test below a macro fails if the Java code gets the same change.
@@ -18,13 +18,11 @@
  *   PRIMARY_GIVES_UP    a primary that has started again does not wait for a replica that refuses
  *                       OlderFolderTest#aPrimaryWithoutDataWaitsForAMachineThatBoots
  *   CANDIDATE_GIVES_UP  a candidate does not wait for a sibling that refuses
- *                       CompletenessTest#aReplicaWhoseHostRefusesConnectionsMayHaveMore
+ *                       SurveyTest#aReplicaWhoseHostRefusesConnectionsMayHaveMore
  *   FILES_ARE_TRUSTED   a primary serves at once after an orderly shutdown
  *                       OlderFolderTest#aPrimaryFromASnapshotWaitsForItsAbsentReplica
  *   MEMORY_COUNTS       a write counts before it is on the disk of a replica
  *                       QuorumOnDiskTest#aReplyWaitsForTheDiskOfTheReplicaAndNoLonger
- *   ANY_STANDS_IN       a replica that does not count replaces a primary that waits for a dead node
- *                       TwoOfThreeTest#anExcludedReplicaDoesNotStandIn
  */
 
 #define ALL        7
@@ -113,12 +111,6 @@ inline replica(n) {
     :: d_step { n != primary && awaited && NO_MORE(primary, n) && NO_MORE(SIBLING(n), n) -> elect(n) }
 #ifdef CANDIDATE_GIVES_UP
     :: d_step { n != primary && awaited && NO_MORE(primary, n) && IN(refusing, SIBLING(n)) -> elect(n) }
-#endif
-
-    /* it stands in for a primary that has started again, and would wait for a sibling that seems dead; that primary may have more */
-    :: d_step { IN(inStep, n) && awaited && !REACHES(n, SIBLING(n)) -> elect(n) }
-#ifdef ANY_STANDS_IN
-    :: d_step { n != primary && awaited && NO_MORE(primary, n) && !REACHES(n, SIBLING(n)) -> elect(n) }
 #endif
     fi
 }

@@ -117,15 +117,6 @@ class ArchitectureTest {
                 .whereLayer("resp").mayOnlyBeAccessedByLayers("node", "persistence", "modules", "slots"));
     }
 
-    /** These rules go when release 0.5 can no longer be a member. */
-    @Test
-    void onlyTheMachineKnowsTheRulesOfLoggedInSyncSets() {
-        check(noClasses().that().resideOutsideOfPackages("io.granary.gossip.legacy", "io.granary.gossip.machine")
-                .should().dependOnClassesThat().resideInAPackage("io.granary.gossip.legacy"));
-        check(noClasses().that().resideInAPackage("io.granary.gossip.insync")
-                .should().dependOnClassesThat().haveSimpleName("CountedReplicas"));
-    }
-
     @Test
     void gossipSeesOnlySlotNumbers() {
         check(noClasses().that().resideInAPackage("io.granary.gossip..").should().dependOnClassesThat()

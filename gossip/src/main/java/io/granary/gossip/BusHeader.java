@@ -74,6 +74,9 @@ public record BusHeader(
     /** The sender stores and passes on each {@link InSyncRecord}. Release 0.5 and other servers do not. */
     public static final int STORES_RECORDS = 1 << 26;
 
+    /** The sender keeps its records beside Redis and Valkey. Release 0.6 raises the fence with each of their messages. */
+    public static final int KEEPS_RECORDS = 1 << 27;
+
     /**
      * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a
      * random number of the process. Two messages with the same {@code boot} are ordered by {@code sequence}.
@@ -86,14 +89,12 @@ public record BusHeader(
      * @param sure in a ping: the receiver must answer only when its present state is on disk; in the answer: this is so, and
      *     the sender agrees with all claims in the ping; in a request for votes: the candidate does not take over before its
      *     primary has paused its writes
-     * @param counted whether the sender is a replica that knows which replicas its primary counts for {@code
-     *     cluster-write-quorum}
      * @param historyEpoch see {@link ReplicationStatus#epoch}
      * @param voters in a message that is no answer: how many primaries with slots the sender knows; 0 if it does not say
      */
     public record Stamp(
             long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure,
-            boolean counted, long historyEpoch, int voters) {
+            long historyEpoch, int voters) {
 
         public static final int PLEDGE_LIMIT_MS = 0xffff;
 
@@ -109,19 +110,12 @@ public record BusHeader(
         }
 
         /** From a node that does not know the epoch of its history. */
-        public Stamp(
-                long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure, boolean counted) {
-            this(boot, sequence, answered, pledgeMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH, 0);
-        }
-
-        /** From a node that also does not know which replicas its primary counts. */
-        public Stamp(
-                long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure) {
-            this(boot, sequence, answered, pledgeMs, standing, behind, sure, false);
+        public Stamp(long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure) {
+            this(boot, sequence, answered, pledgeMs, standing, behind, sure, ReplicationStatus.NO_EPOCH, 0);
         }
 
         public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, counted, historyEpoch, voters);
+            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, historyEpoch, voters);
         }
     }
 

@@ -11,16 +11,15 @@ import java.util.List;
  * @param confirming whether this primary waits for a majority to confirm its slots
  * @param contested whether a replica of this primary was voted for, so that the primary has no lease until the election is resolved
  * @param election why this replica has not replaced its failed primary; empty if its primary has not failed
- * @param exclusion why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that
  * @param unsaved why the nodes file cannot be saved; empty if it can
  * @param undecided the slots of this primary's open hand-overs; for a replica, those of the grants that it would inherit
  * @param duplicates the processes that this node ignores, because they have the ID of another member
  * @param delayingVoters the nodes for which an overdue change of the voters waits
  */
 public record Hindrances(
-        boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved,
+        boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String unsaved,
         SlotSet undecided, List<Duplicate> duplicates, List<NodeId> delayingVoters) {
 
     public static final Hindrances NONE =
-            new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY, List.of(), List.of());
+            new Hindrances(false, List.of(), false, false, "", "", SlotSet.EMPTY, List.of(), List.of());
 }

@@ -84,9 +84,6 @@ public sealed interface Input {
     /** A majority of the record's set has its floor, and each further write waits for that set. So the voters may store it. */
     record Proposed(InSyncRecord record) implements Input {}
 
-    /** No replica can be elected any more with {@link CountedReplicas} that this primary has logged up to this term. */
-    record LoggedSetsEnded(long term) implements Input {}
-
     /** The save of this generation could not be stored. */
     record SaveFailed(long generation, String reason) implements Input {}
 }

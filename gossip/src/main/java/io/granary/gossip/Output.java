@@ -55,12 +55,6 @@ public sealed interface Output {
     record InSyncChanged(InSyncState state) implements Output {}
 
     /**
-     * A majority has stored this config epoch of this primary. So a replica that was named only in earlier epochs cannot be elected. This
-     * answers {@link ReplicationStatus#silentEpoch}.
-     */
-    record EpochConfirmed(long epoch) implements Output {}
-
-    /**
      * This node is a replica of {@code primary} from now on, or the primary has a new address. The node replicates from the
      * client port at {@code host}. This always follows the view that says so. It is repeated after a restart of a replica.
      */

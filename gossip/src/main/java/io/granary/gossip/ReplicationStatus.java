@@ -1,7 +1,5 @@
 package io.granary.gossip;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * The state of this node's replication.
  *
@@ -11,13 +9,8 @@ import org.jspecify.annotations.Nullable;
  *     primary
  * @param synced whether a replica has the data of a completed sync, perhaps with an earlier primary; true on a primary
  * @param linked whether a replica has been in step with the primary that it follows now; true on a primary
- * @param counted the replicas that the primary of this replica counts, if it has told this process; null if not, and on a
- *     primary
- * @param silentEpoch on a primary that wants to exclude replicas, the last epoch that named them; otherwise {@link #NO_EPOCH}
  */
-public record ReplicationStatus(
-        long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted, long silentEpoch,
-        Log log) {
+public record ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, Log log) {
 
     /** The epoch of a history is not known. */
     public static final long NO_EPOCH = -1;
@@ -32,24 +25,18 @@ public record ReplicationStatus(
     public record Log(long term, long syncedOffset, boolean loading) {}
 
     /** Without files. */
-    public ReplicationStatus(
-            long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted, long silentEpoch) {
-        this(offset, epoch, silenceMs, synced, linked, counted, silentEpoch, new Log(epoch, -1, false));
+    public ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked) {
+        this(offset, epoch, silenceMs, synced, linked, new Log(epoch, -1, false));
     }
 
-    /** Without an exclusion. */
-    public ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted) {
-        this(offset, epoch, silenceMs, synced, linked, counted, NO_EPOCH);
-    }
-
-    /** Without a write quorum, and without an epoch. */
+    /** Without files, and without an epoch. */
     public ReplicationStatus(long offset, long silenceMs, boolean synced, boolean linked) {
-        this(offset, NO_EPOCH, silenceMs, synced, linked, null);
+        this(offset, NO_EPOCH, silenceMs, synced, linked);
     }
 
     /** The same data, before the first link to another primary. */
     public ReplicationStatus unlinked() {
-        return new ReplicationStatus(offset, epoch, Long.MAX_VALUE, synced, false, null, NO_EPOCH, log);
+        return new ReplicationStatus(offset, epoch, Long.MAX_VALUE, synced, false, log);
     }
 
     /** The state of a node that has been neither a primary nor a replica yet. */

@@ -9,24 +9,22 @@ import java.util.Set;
 
 /** The connections and the log of a primary. */
 public final class FakeReplicas implements WriteQuorum.Surroundings {
-    public final Map<NodeId, String> sessions = new HashMap<>();
     public final Map<NodeId, Long> acknowledged = new HashMap<>();
     public final Set<NodeId> silent = new HashSet<>();
     public int fewestCounted;
     public long offset = 100;
-    public Set<NodeId> told = Set.of();
     public long term;
     public long syncedOffset = Long.MAX_VALUE;
     public final List<Input> submitted = new ArrayList<>();
 
     @Override
-    public List<WriteQuorum.Follower> followers() {
-        return sessions.entrySet().stream().map(each -> new WriteQuorum.Follower(each.getKey(), each.getValue())).toList();
+    public Set<NodeId> followers() {
+        return acknowledged.keySet();
     }
 
     @Override
     public long acknowledged(NodeId replica) {
-        return sessions.containsKey(replica) ? acknowledged.get(replica) : 0;
+        return acknowledged.getOrDefault(replica, 0L);
     }
 
     @Override
@@ -68,13 +66,6 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     @Override
     public void submit(Input input) {
         submitted.add(input);
-    }
-
-    @Override
-    public boolean tell(CountedReplicas counted) {
-        told = counted.nodes();
-        offset += 10;
-        return true;
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.granary.node;
 
-import io.granary.gossip.ClusterView;
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
@@ -38,10 +37,7 @@ record Copies(
                 base.surroundings().disk(), log, configuration, () -> node.observability().changes(), storage::replicationPoint);
         persistence.snapshots().waitFor(storage.history()::awaitHolds);
         ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log, base.threads());
-        HistoryIds ids = new HistoryIds(base.names(), () -> {
-            ClusterView view = peers.view();
-            return view == null ? null : view.myself();
-        }, () -> storage.history().ids().id());
+        HistoryIds ids = new HistoryIds(base.names(), peers::view, () -> storage.history().ids().id());
         Replication replication = new Replication(
                 storage.history(), keyspace, condition, peers.connector(), persistence, obsoleteFiles, ids, clock, log,
                 base.faults(), configuration);
@@ -55,7 +51,7 @@ record Copies(
         }
         Replicas replicas = new Replicas(
                 storage.history(), persistence.snapshots(), storage.spools(), keyspace, condition, ids, clock, timer, log, node::allocator,
-                configuration, new Replicas.Quorum(peers::view, replication::counted, node::gate));
+                configuration, new Replicas.Quorum(peers::view, node::gate));
         PlannedFailover failover = new PlannedFailover(
                 replicas, replication, condition, storage.pauseBarrier(), peers.changes(), clock, log);
         Copies copies = new Copies(persistence, appendOnlyFile, obsoleteFiles, replication, replicas, failover);

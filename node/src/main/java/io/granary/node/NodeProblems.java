@@ -39,8 +39,7 @@ final class NodeProblems {
                 cluster, copies.replication(), node.peers().nodes(), node.clients().access().users(), base.tls(), base.configuration(),
                 base.threads(), standalonePorts);
         ReplicationProblems replication = new ReplicationProblems(
-                copies.replication(), copies.replicas(), gate, cluster::viewIfPresent, () -> cluster.hindrances().exclusion(),
-                base.condition(), keyspace, base.configuration());
+                copies.replication(), copies.replicas(), gate, cluster::viewIfPresent, base.condition(), keyspace, base.configuration());
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(
                         base.condition(), keyspace, Storage.limitMax(node.storage().memory()), node.clients().busyScripts(),

@@ -61,7 +61,7 @@ record Roles(Succession succession, DiskWatch diskWatch, PrimarySpread spread) {
             return !node.moves().migrations().isUrgent();
         }
         return replication.state().connected() && !node.base().condition().rehearsing()
-                && (!replication.knowsInSyncSet() || replication.isInSyncSet(0));
+                && (!replication.knowsInSyncSet() || replication.isInSyncSet());
     }
 
     /** Only in cluster mode. */

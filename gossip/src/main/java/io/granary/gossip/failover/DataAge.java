@@ -13,7 +13,7 @@ import io.granary.gossip.state.Node;
  * has two exceptions:
  *
  * <ul>
- * <li>With a write quorum, the age does not matter, because a {@link Proof} shows that no acknowledged write is missing.
+ * <li>With a write quorum, the age does not matter, because a {@link Survey} shows that no acknowledged write is missing.
  * <li>With named voters, a failed primary has {@link #RETURN_MS} to come back. After that, only the time counts in which this replica has
  *     seen the primary serve without it.
  * </ul>
@@ -44,7 +44,7 @@ final class DataAge {
             return false;
         }
         if (settings.writeQuorum()) {
-            return own.counted() != null || state.records.own() != null;
+            return state.records.own() != null;
         }
         long unlinkedSinceMs = Math.max(state.startedMs, state.nowMs - own.silenceMs());
         return state.voters.list().isNamed() && own.offset() > OBSOLETE_OFFSET

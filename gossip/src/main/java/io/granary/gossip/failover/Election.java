@@ -8,7 +8,6 @@ import io.granary.gossip.state.FailoverOrder;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * asks for votes in the same epoch or a higher one, no more votes can be expected. Then this election begins anew after a
  * random delay, so that two candidates do not overtake each other for ever.
  *
- * <p>NO ACKNOWLEDGED WRITE IS LOST with {@code cluster-write-quorum majority}: see {@link Proof}.
+ * <p>NO ACKNOWLEDGED WRITE IS LOST with {@code cluster-write-quorum majority}: see {@link Survey}.
  *
  * <p>WHEN THE DATA IS TOO OLD. A replica does not stand if {@link DataAge} forbids it. It does not stand either if its primary is
- * back after a crash with no less data than the replica has (see {@link StepDown}), unless its proof permits that.
+ * back after a crash with no less data than the replica has (see {@link StepDown}).
  */
 public final class Election {
 
@@ -71,7 +70,7 @@ public final class Election {
     private final OwnRole role;
     private final UnresolvedElections unresolved;
     private final Votes votes;
-    private final List<Proof> proofs;
+    private final Survey survey;
     private final ElectionRank rank;
     private final ShardTurns turns;
     private @Nullable Candidacy candidacy;
@@ -86,16 +85,14 @@ public final class Election {
     private String complaint = "";
     private long complainedMs;
 
-    /** @param proofs the first one that applies decides */
-    public Election(
-            ClusterState state, Messages messages, ManualFailover manualFailover, OwnRole role, FailoverSafety safety, List<Proof> proofs) {
+    public Election(ClusterState state, Messages messages, ManualFailover manualFailover, OwnRole role, FailoverSafety safety) {
         this.state = state;
         this.messages = messages;
         this.manualFailover = manualFailover;
         this.role = role;
         this.unresolved = safety.unresolved();
         this.votes = safety.votes();
-        this.proofs = proofs;
+        this.survey = new Survey(state, messages);
         this.rank = new ElectionRank(state);
         this.turns = new ShardTurns(state);
     }
@@ -104,16 +101,14 @@ public final class Election {
     public void heard(Node node) {
         if (candidacy != null) {
             candidacy.silentSiblings.remove(node);
-            proofs.forEach(proof -> proof.heard(node));
+            survey.heard(node);
         }
     }
 
     /** A heartbeat has arrived. The one before a vote has waited for a disk, so it need not be the sender's newest message. */
     public void told(BusMessage.Heartbeat heartbeat) {
         if (candidacy != null && candidacy.isAsking()) {
-            for (Proof proof : proofs) {
-                proof.told(heartbeat, candidacy.epoch());
-            }
+            survey.told(heartbeat, candidacy.epoch());
         }
     }
 
@@ -181,7 +176,7 @@ public final class Election {
     /** Why this replica has not replaced its failed primary; empty if its primary has not failed, or leads again by itself. */
     public String hindrance() {
         Node primary = state.myself.primary;
-        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || proof(primary).yieldsTo(primary)) {
+        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || survey.yieldsTo(primary)) {
             return "";
         }
         if (!isWanted(primary)) {
@@ -199,11 +194,7 @@ public final class Election {
             return false;
         }
         return isOrdered()
-                || (primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !proof(primary).yieldsTo(primary));
-    }
-
-    private Proof proof(Node primary) {
-        return proofs.stream().filter(proof -> proof.applies(primary)).findFirst().orElseThrow();
+                || (primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !survey.yieldsTo(primary));
     }
 
     private boolean isOrdered() {
@@ -232,7 +223,7 @@ public final class Election {
     }
 
     private boolean isComplete(Node primary) {
-        String obstacle = proof(primary).obstacle(primary);
+        String obstacle = survey.obstacle(primary);
         if (obstacle != null) {
             complain(primary, obstacle);
         }
@@ -243,7 +234,7 @@ public final class Election {
         end();
         Candidacy begun = new Candidacy(state, messages, unresolved, votes, primary, manualFailover.order());
         candidacy = begun;
-        proofs.forEach(Proof::begin);
+        survey.begin();
         if (begun.isOrdered()) {
             return;
         }
@@ -275,13 +266,13 @@ public final class Election {
         } else if (own.isOver()) {
             // An election that has expired is lost, even with all votes. The votes may have waited while this process was
             // stalled, and the other nodes no longer count on this replica.
-            Node silent = own.hasMajority() ? proof(own.primary).silent(own.primary) : null;
-            complain(own.primary, "Failover attempt expired." + (silent == null ? "" : " " + Proof.doubtAbout(silent)));
+            Node silent = own.hasMajority() ? survey.silent(own.primary) : null;
+            complain(own.primary, "Failover attempt expired." + (silent == null ? "" : " " + Survey.doubtAbout(silent)));
             timesOvertaken = own.isOvertaken() ? timesOvertaken + 1 : 0;
             notBeforeMs = state.nowMs + pauseMs(own.isOvertaken() && !own.isOrdered());
             end();
         } else if (own.hasMajority()) {
-            if (own.isOrdered() ? manualFailover.mayLead() : proof(own.primary).isProven(own.primary)) {
+            if (own.isOrdered() ? manualFailover.mayLead() : survey.isProven(own.primary)) {
                 win(own);
             }
         } else if (own.isTimeToAskAgain() && state.out.failure() == null) {

@@ -5,7 +5,6 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
-import java.util.function.BiPredicate;
 
 /**
  * The parts that keep the cluster from trusting a primary and its successor at the same time: the pledges of voters, the write
@@ -20,17 +19,13 @@ public final class FailoverSafety {
     private final Reelection reelection;
     private final StepDown stepDown;
 
-    /**
-     * @param restart ends the wait of a restarted primary for absent nodes
-     * @param standsIn whether a replica may replace its primary although that is back with no less data
-     */
-    public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants, Proof restart, BiPredicate<Node, Node> standsIn) {
+    public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants) {
         this.unresolved = new UnresolvedElections(state, messages);
         this.pledges = new Pledges(state, unresolved);
         this.lease = new Lease(state, unresolved);
-        this.votes = new Votes(state, messages, pledges, unresolved, lease, grants, standsIn);
+        this.votes = new Votes(state, messages, pledges, unresolved, lease, grants);
         this.reelection = new Reelection(state, messages, unresolved, votes);
-        this.stepDown = new StepDown(state, messages, restart);
+        this.stepDown = new StepDown(state, messages);
     }
 
     public UnresolvedElections unresolved() {
@@ -68,7 +63,6 @@ public final class FailoverSafety {
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.waited |= sender.behind && !behind;
         sender.behind = behind;
-        sender.behindEpoch = sender.configEpoch();
         if (header.isPrimary() && header.ok() && !behind && header.offset() > 0) {
             sender.servedMs = sender.dataReceivedMs;
             sender.servedOffset = header.offset();

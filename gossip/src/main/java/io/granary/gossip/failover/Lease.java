@@ -146,7 +146,7 @@ public final class Lease {
         }
         nextMs = state.nowMs + state.ownerCount() / VOTERS_A_MS;
         answered = false;
-        seenChanges = !awaitsSave() && state.storedConfigEpoch == state.myself.configEpoch() ? state.changes() : -1;
+        seenChanges = state.failover.succeeded == null && state.storedConfigEpoch == state.myself.configEpoch() ? state.changes() : -1;
         long untilMs = untilMs();
         if (untilMs != toldMs) {
             toldMs = untilMs;
@@ -192,14 +192,10 @@ public final class Lease {
             return Long.MIN_VALUE;
         }
         // the only voter needs no pledge, so nothing else makes it wait until its election is on disk
-        if (isContested() || awaitsSave() || state.failover.awaitsRecord) {
+        if (isContested() || state.failover.succeeded != null || state.failover.awaitsRecord) {
             return NO_PLEDGE_MS;
         }
         return Math.max(earlierUntilMs, state.voters.majorityUntilMs(this::endMs, this::countsAsOwner));
-    }
-
-    private boolean awaitsSave() {
-        return state.failover.succeeded != null || !state.out.isStored(state.failover.fencedFrom);
     }
 
     private boolean countsAsOwner(Node voter) {

@@ -98,7 +98,7 @@ public final class ManualFailover {
         reset();
         endMs = state.nowMs + TIMEOUT_MS;
         state.notice("Manual failover user request accepted.");
-        pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.newest == null && node.dataReceivedMs > 0);
+        pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.isForeign());
         if (pausesFirst) {
             askForPause();
         }

@@ -47,7 +47,7 @@ import java.util.Set;
  * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a
  * write quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an
  * operator can decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
- * The wait ends earlier if the nodes that have answered are enough for a {@link Proof}.
+ * The wait ends earlier if the nodes that have answered are enough for a {@link Survey}.
  *
  * <p>TWO NODES OF THREE. Without a write quorum, a usual failover does not wait for a failed node either. So where the voters are named,
  * this primary gives such a node up after a moment if a running one {@linkplain PingExtension.Vouched vouches} for its data.
@@ -61,7 +61,7 @@ public final class StepDown {
 
     private final ClusterState state;
     private final Messages messages;
-    private final Proof proof;
+    private final Survey survey;
 
     /** The replicas that were heard since the start. */
     private final Set<Node> heard = new HashSet<>();
@@ -82,10 +82,10 @@ public final class StepDown {
     private long sinceMs;
     private long complainedMs;
 
-    public StepDown(ClusterState state, Messages messages, Proof proof) {
+    public StepDown(ClusterState state, Messages messages) {
         this.state = state;
         this.messages = messages;
-        this.proof = proof;
+        this.survey = new Survey(state, messages);
     }
 
     /** This node has started. {@code wholeFiles}: with the files of an orderly shutdown. */
@@ -106,7 +106,7 @@ public final class StepDown {
             return;
         }
         state.data.fallBehind();
-        proof.begin();
+        survey.begin();
         answered.clear();
         vouched = false;
         askedFrom = messages.sequence();
@@ -140,7 +140,7 @@ public final class StepDown {
             begin();
         }
         if (state.data.isBehind()) {
-            proof.heard(sender);
+            survey.heard(sender);
         }
         // a node that still claims the slots of this one is its predecessor, and will follow it as soon as it knows better
         if (!header.isPrimary() || !header.slots().intersects(state.myself.slots())) {
@@ -160,7 +160,7 @@ public final class StepDown {
         if (stamp == null || (stamp.answered() > askedFrom && !stamp.sure())) {
             answered.add(sender);
         }
-        proof.told(heartbeat, ReplicationStatus.NO_EPOCH);
+        survey.told(heartbeat, ReplicationStatus.NO_EPOCH);
         vouched |= heartbeat.extension(PingExtension.Vouched.class) != null;
         for (PingExtension extension : heartbeat.extensions()) {
             Node member = extension instanceof PingExtension.ShardMember(NodeId id) ? state.node(id) : null;
@@ -219,7 +219,7 @@ public final class StepDown {
         if (state.data.recalls() || (keepsAllWrites() && !hasAnswers())) {
             return false;
         }
-        return awaited().isEmpty() || (keepsAllWrites() && proof.applies(state.myself) && proof.isProven(state.myself));
+        return awaited().isEmpty() || (keepsAllWrites() && state.records.own() != null && survey.isProven(state.myself));
     }
 
     /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */

@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +63,6 @@ public final class Votes {
     private final UnresolvedElections unresolved;
     private final Lease lease;
     private final RemoteGrants grants;
-    private final BiPredicate<Node, Node> standsIn;
 
     /** The waiting request for each primary that is to be replaced. */
     private final Map<Node, Request> waiting = new LinkedHashMap<>();
@@ -88,14 +86,13 @@ public final class Votes {
             Pledges pledges,
             UnresolvedElections unresolved,
             Lease lease,
-            RemoteGrants grants, BiPredicate<Node, Node> standsIn) {
+            RemoteGrants grants) {
         this.state = state;
         this.messages = messages;
         this.pledges = pledges;
         this.unresolved = unresolved;
         this.lease = lease;
         this.grants = grants;
-        this.standsIn = standsIn;
     }
 
     public void mayHaveForgotten() {
@@ -330,7 +327,7 @@ public final class Votes {
         }
         boolean keepsItsPlace = state.records.ranks(candidate, primary) ? primary.behind && !state.records.hasMore(candidate, primary)
                 : primary.isBackWithNoLessThan(request.offset());
-        if (keepsItsPlace && !ordered && !standsIn.test(candidate, primary)) {
+        if (keepsItsPlace && !ordered) {
             return "its master is back, and has no less data";
         }
         // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs

@@ -8,9 +8,12 @@ import io.granary.gossip.Intact;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.StoredRecords;
 import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.KnownRecords;
+import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.Map;
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class InSyncSets {
 
     private final ClusterState state;
+    private final Messages messages;
     private final Integrity integrity;
     private final Leadership leadership;
     private InSyncState told = InSyncState.NONE;
@@ -28,6 +32,7 @@ public final class InSyncSets {
 
     public InSyncSets(ClusterState state, Messages messages, HigherEpoch higher) {
         this.state = state;
+        this.messages = messages;
         this.integrity = new Integrity(state, messages);
         this.leadership = new Leadership(state, messages, higher);
     }
@@ -38,8 +43,6 @@ public final class InSyncSets {
      * @param latest false for the previous generation of the file, whose mark may have been removed since
      */
     public void restore(@Nullable StoredRecords stored, boolean latest) {
-        boolean switched = stored != null && !stored.records().isEmpty();
-        state.nodes().forEach(node -> node.mayLackRecords = node != state.myself && !switched);
         boolean member = state.nodes().size() > 1;
         leadership.restore(stored == null ? member : stored.logged());
         if (stored != null) {
@@ -70,19 +73,51 @@ public final class InSyncSets {
     /** To be called for each message of a member, after its epochs. {@code news}: it is the newest one of its sender. */
     public void heard(Node sender, BusMessage message, boolean news) {
         BusHeader header = message.header();
-        sender.mayLackRecords = !header.has(BusHeader.STORES_RECORDS);
-        if (sender.mayLackRecords) {
-            state.records.voidAll();
+        if (news) {
+            heard(sender, KnownRecords.Support.of(header));
         }
         if (message instanceof BusMessage.Heartbeat heartbeat) {
             for (PingExtension extension : heartbeat.extensions()) {
                 switch (extension) {
                     case PingExtension.Fence fence -> state.records.learn(fence);
-                    case InSyncRecord record -> state.records.learn(record);
+                    case InSyncRecord record -> heard(sender, record, header);
                     case PingExtension.Copy copy when news -> heard(sender, copy, header);
                     default -> { }
                 }
             }
+        }
+    }
+
+    private void heard(Node sender, KnownRecords.Support support) {
+        boolean changed = sender.recordSupport != support;
+        sender.recordSupport = support;
+        if (support != KnownRecords.Support.NONE || !state.records.areUsed()) {
+            return;
+        }
+        if (changed) {
+            state.changed();
+            askForRecord();
+        }
+        // The record says nothing about the writes of this primary, and would only keep its replicas from taking over.
+        InSyncRecord record = sender.ownsSlots() ? state.records.of(sender.shard()) : null;
+        if (record != null && state.successorOf(sender, 0) == null) {
+            state.records.learn(record.closed());
+        }
+    }
+
+    /** A node that now runs Redis or Valkey may have been the only other voter with the latest record. */
+    private void askForRecord() {
+        state.nodes().forEach(node -> node.recordEpoch = ReplicationStatus.NO_EPOCH);
+        Link link = state.myself.primary == null ? null : state.myself.primary.openLink();
+        if (link != null) {
+            messages.inquire(link);
+        }
+    }
+
+    private void heard(Node sender, InSyncRecord record, BusHeader header) {
+        state.records.learn(record);
+        if (header.isPrimary() && record.shard().equals(sender.shard())) {
+            sender.recordEpoch = Math.max(sender.recordEpoch, header.configEpoch());
         }
     }
 
@@ -102,10 +137,6 @@ public final class InSyncSets {
 
     public void proposed(InSyncRecord record) {
         leadership.proposed(record);
-    }
-
-    public void loggedSetsEnded(long term) {
-        leadership.loggedSetsEnded(term);
     }
 
     public void tick() {
@@ -141,7 +172,8 @@ public final class InSyncSets {
     }
 
     private Map<NodeId, Intact> copies() {
-        return !state.records.areUsed() ? Map.of() : state.nodes().stream().filter(node -> node.shard().equals(state.myself.shard()))
+        return !state.records.areUsed() ? Map.of() : state.nodes().stream()
+                .filter(node -> node.shard().equals(state.myself.shard()) && !node.isForeign())
                 .collect(Collectors.toUnmodifiableMap(node -> node.id, state.records::intact));
     }
 }

@@ -25,18 +25,19 @@ import org.jspecify.annotations.Nullable;
  * or superseded. It reserves an epoch: a majority confirms that it was not replaced, and that each later election has a greater epoch. Its
  * config epoch follows later, because that must not change during a hand-over of slots.
  *
- * <p>OTHER RELEASES. Without a valid record, and beside a member that stores none, the primary logs its sets. In both directions, writes
- * satisfy both kinds of rules until no replica can be elected by the former kind.
+ * <p>CONFIG EPOCHS AS FENCING TOKENS. Redis and Valkey confirm a record without storing it. A replica of release 0.6 may trust a set that
+ * this primary has logged before its upgrade. But each voter refuses a candidate with an old config epoch. So in both cases, the primary
+ * takes a new config epoch before it asks the voters to store a record.
+ *
+ * <p>RELEASE 0.6 BESIDE REDIS voids each term at once. The primary then keeps its term. Its questions carry the fence, so its void records
+ * are safe: a candidate has only the last resort.
  */
 final class Leadership {
-
-    /** A replication ID has 32 bits for its term. Only CLUSTER SET-CONFIG-EPOCH leads near them. */
-    private static final long TERM_LIMIT = 1L << 31;
 
     /** A member that only others hear may void each term at once. */
     private static final long RESERVATION_PAUSE_MS = 500;
 
-    private enum Purpose { RESERVE, STORE, RELEASE }
+    private enum Purpose { RESERVE, STORE }
 
     /** @param generation the save with which this node gives its own answer */
     private record Question(Purpose purpose, QuorumConfirmation answers, long generation) {}
@@ -52,10 +53,9 @@ final class Leadership {
     /** Whether the shard has had a record. The write quorum waits for the next one, also if that was void or reset. */
     private boolean hadRecord;
     private boolean recorded;
-    private boolean logged;
 
-    /** Whether this primary has voided the records since it began to do without them. */
-    private boolean fenced;
+    /** See {@code StoredRecords.logged}. */
+    private boolean logged;
     private long term = NO_EPOCH;
     private long reservedTerm;
 
@@ -63,6 +63,9 @@ final class Leadership {
     private int earlierTicks;
     private long nextReservationMs;
     private @Nullable InSyncRecord proposed;
+
+    /** The config epoch of this primary when its messages began to carry {@link #proposed}. */
+    private long proposedInEpoch;
     private @Nullable InSyncRecord stored;
     private @Nullable Question question;
 
@@ -85,7 +88,7 @@ final class Leadership {
         if (!leads() || !state.settings.replicas().writeQuorum()) {
             return InSyncState.Mandate.NONE;
         }
-        return new InSyncState.Mandate(recorded, logged, isLoading() ? NO_EPOCH : term, stored, state.failover.forced);
+        return new InSyncState.Mandate(true, isLoading() ? NO_EPOCH : term, stored, state.failover.forced);
     }
 
     /** Whether this node is a primary that has all writes that any record protects. */
@@ -106,19 +109,13 @@ final class Leadership {
             hadRecord |= record.shard().equals(shard);
         } else if (record.supersedes(proposed)) {
             proposed = record;
+            proposedInEpoch = NO_EPOCH;
             question = null;
             founder = false;
             hadRecord = true;
         } else {
             // the write quorum has begun anew, and a version must not have two records
             enter(NO_EPOCH);
-        }
-    }
-
-    void loggedSetsEnded(long inTerm) {
-        if (logged && inTerm == term && state.records.own() != null) {
-            logged = false;
-            state.changedSoft();
         }
     }
 
@@ -148,7 +145,7 @@ final class Leadership {
                 state.out.add(new Output.Reelected(term));
             }
         }
-        if (state.failover.forced && (stored != null || state.myself.isReplica() || state.records.own() == null)
+        if (state.failover.forced && (stored != null || state.myself.isReplica() || !state.settings.replicas().writeQuorum())
                 && !hasFailingMember()) {
             state.failover.forced = false;
         }
@@ -169,8 +166,6 @@ final class Leadership {
         hadRecord |= record != null;
         if (!state.settings.replicas().writeQuorum()) {
             close(record);
-        } else if (state.currentEpoch() >= TERM_LIMIT || (record == null && state.nodes().stream().anyMatch(node -> node.mayLackRecords))) {
-            useLoggedSets();
         } else {
             useRecords();
         }
@@ -183,7 +178,6 @@ final class Leadership {
             // the sets that this node has logged are not valid in the config epoch of its next election
             logged &= me.isPrimary();
             founder &= me.isPrimary();
-            fenced = false;
             shard = me.shard();
             hadRecord = false;
             resign();
@@ -191,7 +185,6 @@ final class Leadership {
         if (state.failover.wonTerm != NO_EPOCH) {
             // Writes of the old term may only wait for the lease. The log of the other candidate would outrank them.
             state.failover.awaitsRecord |= stored != null;
-            fenced = false;
             enter(state.failover.wonTerm);
             state.failover.wonTerm = NO_EPOCH;
         }
@@ -225,27 +218,8 @@ final class Leadership {
         }
     }
 
-    private void useLoggedSets() {
-        if (!logged) {
-            logged = true;
-            state.changedSoft();
-        }
-        if (!fenced && needsRecord()) {
-            // a minority may have a proposal of which this node has never heard
-            fenced = true;
-            state.records.voidAll();
-            state.failover.fencedFrom = state.records.isFenceStored() ? 0 : state.out.saveAll();
-        }
-        // each question carries the fence
-        if (recorded && (founder || isConfirmed(Purpose.RELEASE))) {
-            resign();
-            state.changed();
-        }
-    }
-
     private void useRecords() {
         recorded = true;
-        fenced = false;
         if (term != NO_EPOCH && !isUsable(term)) {
             enter(NO_EPOCH);
         }
@@ -265,7 +239,8 @@ final class Leadership {
     private boolean isUsable(long candidate) {
         InSyncRecord latest = state.records.latest(shard);
         LogPosition position = state.data.position();
-        return candidate >= state.records.fence() && (!founder || position.hasTerm() || position.isEmpty())
+        return (candidate >= state.records.fence() || state.records.isFenceRising())
+                && (!founder || position.hasTerm() || position.isEmpty())
                 && (latest == null || latest.term() < candidate || latest.equals(proposed) || latest.equals(stored));
     }
 
@@ -302,17 +277,30 @@ final class Leadership {
 
     private void store(InSyncRecord record) {
         state.records.learn(record);
+        proposedInEpoch = proposedInEpoch == NO_EPOCH ? state.myself.configEpoch() : proposedInEpoch;
+        if ((logged || state.hasForeignMember()) && state.storedConfigEpoch <= proposedInEpoch) {
+            question = null;
+            state.keepTicking();
+            if (state.myself.configEpoch() <= proposedInEpoch) {
+                higher.want();
+            }
+            return;
+        }
         if (!isConfirmed(Purpose.STORE)) {
             return;
         }
         stored = record;
         state.failover.awaitsRecord = false;
+        if (logged) {
+            logged = false;
+            state.changedSoft();
+        }
         state.changed();
         state.notice("The voters have stored the in-sync set " + record.set().stream().sorted().toList() + " (term " + term + ", version "
                 + record.version() + ")");
         messages.tellGranaryNodes();
         if (state.myself.configEpoch() < term) {
-            // release 0.5 would continue the history in the config epoch
+            // the config epoch ranks the history of a restarted primary
             higher.wantAfterGrants();
         }
     }

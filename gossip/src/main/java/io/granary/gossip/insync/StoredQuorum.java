@@ -10,9 +10,10 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.WriteQuorum.Surroundings;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -33,17 +34,19 @@ import org.jspecify.annotations.Nullable;
  * with Kafka's {@code min.insync.replicas=2}: if all replicas fall silent together, the fault is probably on the primary's machine. With
  * {@code cluster-write-quorum zones}, it has only replicas of other zones, and each write needs one.
  */
-public final class StoredQuorum implements WriteQuorum {
+public final class StoredQuorum {
 
     private static final LogPosition NO_FLOOR = new LogPosition(ReplicationStatus.NO_EPOCH, Long.MAX_VALUE);
+    private static final NodeId NO_NODE = new NodeId("0".repeat(NodeId.LENGTH));
+    private static final InSyncRecord NO_RECORD = new InSyncRecord("", ReplicationStatus.NO_EPOCH, 0, Set.of(), Set.of(), LogPosition.NONE);
 
     private final Surroundings around;
-    private final Runnable onReached;
-    private final NodeId me;
     private final @Nullable NodeId predecessor;
+    private NodeId me = NO_NODE;
+    private Map<NodeId, Intact> copies = Map.of();
 
     /** The stored record. Before the first one of the term, the record from which this primary derives its set. */
-    private InSyncRecord present;
+    private InSyncRecord present = NO_RECORD;
 
     /** Whether no candidate can read a record that is earlier than {@link #present}, or of another primary. */
     private boolean active;
@@ -58,38 +61,36 @@ public final class StoredQuorum implements WriteQuorum {
     private Set<NodeId> elsewhere = Set.of();
     private long seenOffset = Long.MAX_VALUE;
     private boolean newcomers;
-    private long reached;
 
-    /**
-     * @param onReached called when {@link #reached} has changed
-     * @param predecessor the primary that this node has replaced, or null
-     */
-    public StoredQuorum(Surroundings around, Runnable onReached, ClusterView view, InSyncState state, @Nullable NodeId predecessor) {
+    /** The offset that was reported last; -1 if none was. */
+    private long reached = -1;
+
+    /** @param predecessor the primary that this node has replaced, or null */
+    public StoredQuorum(Surroundings around, @Nullable NodeId predecessor) {
         this.around = around;
-        this.onReached = onReached;
         this.predecessor = predecessor;
-        me = view.myself().id();
-        String shard = view.myself().shard();
-        Set<NodeId> all = view.nodes().stream().filter(node -> node.shard().equals(shard)).map(NodeView::id).collect(Collectors.toSet());
-        // while the logged sets protect the writes, the replicas can join one by one
-        Set<NodeId> set = state.mandate().logged() ? Set.of(me) : all;
-        present = new InSyncRecord(shard, term, 0, all, set, LogPosition.NONE);
-        active = set.size() == 1;
-    }
-
-    /** Whether this object still describes this node. CLUSTER RESET and the split of a shard change its IDs. */
-    public boolean isOf(NodeView myself) {
-        return me.equals(myself.id()) && present.shard().equals(myself.shard());
     }
 
     /** Begins and continues the changes of the set. To be called regularly, and with each new state. */
     public void look(ClusterView view, InSyncState state) {
+        copies = state.copies();
+        if (!state.mandate().leads()) {
+            begin(NO_NODE, NO_RECORD);
+            publish();
+            return;
+        }
+        // CLUSTER RESET and the split of a shard change these IDs
+        if (!me.equals(view.myself().id()) || !present.shard().equals(view.myself().shard())) {
+            Set<NodeId> all = view.nodes().stream().filter(node -> node.shard().equals(view.myself().shard())).map(NodeView::id)
+                    .collect(Collectors.toSet());
+            begin(view.myself().id(), new InSyncRecord(view.myself().shard(), ReplicationStatus.NO_EPOCH, 0, all, all, LogPosition.NONE));
+        }
         adopt(state);
         if (!recorded && !active && view.nodes().stream().filter(node -> node.shard().equals(present.shard())).count() == 1) {
             present = new InSyncRecord(present.shard(), term, 0, Set.of(me), Set.of(me), LogPosition.NONE);
             active = true;
         }
-        Set<NodeId> online = around.followers().stream().map(Follower::node).collect(Collectors.toSet());
+        Set<NodeId> online = around.followers();
         elsewhere = online.stream().filter(view::isInOtherZone).collect(Collectors.toSet());
         InSyncRecord wanted = choose(view, state, online);
         if (!proposed && (next == null || !hasSameNodes(next, wanted))) {
@@ -102,6 +103,16 @@ public final class StoredQuorum implements WriteQuorum {
         newcomers = newcomers && !online.isEmpty() && !around.ask();
         seenOffset = around.offset();
         acknowledged();
+    }
+
+    private void begin(NodeId myself, InSyncRecord first) {
+        me = myself;
+        present = first;
+        active = first.set().size() == 1;
+        next = null;
+        proposed = false;
+        recorded = false;
+        term = ReplicationStatus.NO_EPOCH;
     }
 
     private void adopt(InSyncState state) {
@@ -152,9 +163,9 @@ public final class StoredQuorum implements WriteQuorum {
         return new InSyncRecord(present.shard(), term, present.term() == term ? present.version() + 1 : 1, members, set, NO_FLOOR);
     }
 
-    /** Whether another node stays a member. */
+    /** Whether another node stays a member. Redis and Valkey nodes never do. */
     private boolean belongs(@Nullable NodeView node, boolean online, boolean forced) {
-        return node != null && !node.id().equals(me) && (online || node.shard().equals(present.shard()))
+        return node != null && !node.id().equals(me) && (online || copies.containsKey(node.id()))
                 && !(forced && (node.is(NodeFlag.PFAIL) || hasFailed(node)));
     }
 
@@ -188,12 +199,12 @@ public final class StoredQuorum implements WriteQuorum {
         }
     }
 
-    @Override
+    /** A replica has connected. */
     public void connected() {
         newcomers = true;
     }
 
-    @Override
+    /** A replica has acknowledged an offset. */
     public void acknowledged() {
         InSyncRecord change = next;
         if (change != null && !proposed && !change.floor().equals(NO_FLOOR) && around.makeDurable(change.floor().offset())
@@ -212,7 +223,7 @@ public final class StoredQuorum implements WriteQuorum {
         }
         if (now != reached) {
             reached = now;
-            onReached.run();
+            around.reached(now);
         }
     }
 
@@ -227,33 +238,33 @@ public final class StoredQuorum implements WriteQuorum {
         return offsets[(offsets.length - 1) / 2];
     }
 
-    @Override
+    /** The offset up to which enough replicas have the log; the largest number if no replica is needed. */
     public long reached() {
         return reached;
     }
 
     /** The replicas of both sets. */
-    public Set<NodeId> replicas() {
+    private Set<NodeId> replicas() {
         Set<NodeId> replicas = new HashSet<>(present.set());
         replicas.addAll(next == null ? Set.of() : next.set());
         replicas.remove(me);
         return replicas;
     }
 
-    /** The replicas of the stored set of this term. */
-    public Stream<NodeId> storedReplicas() {
-        return present.set().stream().filter(node -> active && !node.equals(me));
+    /** How many replicas are in the stored set of this term. One that has restarted counts when it has caught up. */
+    public int counted() {
+        return (int) present.set().stream().filter(node -> active && !node.equals(me) && copies.get(node) == Intact.YES).count();
     }
 
-    @Override
+    /** Whether a replica is in one of the sets, so that writes may be waiting for it. */
     public boolean awaits(NodeId replica) {
         return !replica.equals(me) && (present.set().contains(replica) || (next != null && next.set().contains(replica)));
     }
 
-    @Override
+    /** Whether a write would be acknowledged if only these replicas had it. */
     public boolean isMetBy(Predicate<NodeId> replicas) {
-        Predicate<NodeId> copies = replicas.or(me::equals);
-        return (!active || present.isMajority(copies)) && (next == null || next.isMajority(copies))
+        Predicate<NodeId> nodes = replicas.or(me::equals);
+        return (!active || present.isMajority(nodes)) && (next == null || next.isMajority(nodes))
                 && (!around.countsOtherZones() || elsewhere.stream().anyMatch(replicas));
     }
 }

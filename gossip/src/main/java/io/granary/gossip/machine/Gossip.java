@@ -24,10 +24,6 @@ import io.granary.gossip.failover.ReplicaMigration;
 import io.granary.gossip.failover.ShardSplit;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
-import io.granary.gossip.insync.Survey;
-import io.granary.gossip.legacy.Completeness;
-import io.granary.gossip.legacy.Exclusion;
-import io.granary.gossip.legacy.StandIn;
 import io.granary.gossip.members.Calm;
 import io.granary.gossip.members.ClusterHealth;
 import io.granary.gossip.members.Duplicates;
@@ -53,7 +49,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.BiPredicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +65,6 @@ public final class Gossip {
     private final Messages messages;
     private final FailoverSafety safety;
     private final InSyncSets inSync;
-    private final Exclusion exclusion;
     private final ManualFailover manual;
     private final OwnRole role;
     private final Election election;
@@ -137,16 +131,13 @@ public final class Gossip {
         this.manual = new ManualFailover(state, messages);
         this.role = new OwnRole(state, messages, manual);
         RemoteGrants known = new RemoteGrants(state);
-        BiPredicate<Node, Node> standsIn = (replica, primary) -> StandIn.isPermitted(state, replica, primary);
-        this.safety = new FailoverSafety(state, messages, known, new Survey(state, messages), standsIn);
+        this.safety = new FailoverSafety(state, messages, known);
         this.inSync = new InSyncSets(state, messages, higher);
-        this.exclusion = new Exclusion(state, messages, higher);
         this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
         this.recall = new Recall(state, messages, known, role, safety.stepDown(), unconfirmed::arrived);
         this.split = new ShardSplit(state, messages);
         this.epochOrders = new EpochOrders(state, epochs, higher);
-        this.election = new Election(
-                state, messages, manual, role, safety, List.of(new Completeness(state, messages), new Survey(state, messages)));
+        this.election = new Election(state, messages, manual, role, safety);
         this.migration = new ReplicaMigration(state, role);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         this.absence = new AbsentSource(state);
@@ -157,14 +148,14 @@ public final class Gossip {
         this.calm = new Calm(state, pinging);
         this.membership = new Membership(state, links, blacklist, pinging);
         this.duplicates = new Duplicates(state, links, messages);
-        this.failures = new FailureDetector(state, messages, safety.pledges(), standsIn);
+        this.failures = new FailureDetector(state, messages, safety.pledges());
         this.rollCall = new RollCall(state, messages);
         this.voters = new VoterChange(state, messages, safety, known, this::votersChanged);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(
                 state, links, messages, membership, duplicates, failures, rollCall, claims, epochs, safety.votes(), election, manual,
-                safety, handOver, blacklist, known, recall, voters, inSync, exclusion);
+                safety, handOver, blacklist, known, recall, voters, inSync);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
                 new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims,
@@ -184,7 +175,7 @@ public final class Gossip {
         return new Hindrances(
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
                 health.confirming() || (me.ownsSlots() && state.data.recalls()),
-                me.ownsSlots() && safety.isContested(), election.hindrance(), exclusion.refusal(),
+                me.ownsSlots() && safety.isContested(), election.hindrance(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected(), voters.overdue());
     }
 
@@ -254,7 +245,6 @@ public final class Gossip {
             case Input.Reconfigured reconfigured -> configure(reconfigured.settings());
             case Input.Replicated replicated -> replicated(replicated.status());
             case Input.Proposed proposed -> inSync.proposed(proposed.record());
-            case Input.LoggedSetsEnded ended -> inSync.loggedSetsEnded(ended.term());
             case Input.WritesPaused paused -> manual.paused(paused.offset());
             case Input.Saved saved -> saved(saved.generation());
             case Input.SaveFailed failed -> saveFailed(failed);
@@ -270,7 +260,6 @@ public final class Gossip {
         inSync.updateOwnCopy();
         voters.step();
         safety.step();
-        exclusion.step();
         election.step();
         recall.step();
         absence.step();
@@ -434,7 +423,6 @@ public final class Gossip {
         failures.tick();
         recall.tick();
         safety.tick();
-        exclusion.tick();
         inSync.tick();
         split.tick();
         manual.tick();

@@ -19,7 +19,6 @@ import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
-import io.granary.gossip.legacy.Exclusion;
 import io.granary.gossip.members.Duplicates;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
@@ -68,7 +67,6 @@ final class Reception {
     private final Recall recall;
     private final VoterChange voters;
     private final InSyncSets inSync;
-    private final Exclusion exclusion;
     private final OwnerComparison comparison;
 
     /** The last ping of each primary whose pledge waits for a save. */
@@ -95,8 +93,7 @@ final class Reception {
             RemoteGrants grants,
             Recall recall,
             VoterChange voters,
-            InSyncSets inSync,
-            Exclusion exclusion) {
+            InSyncSets inSync) {
         this.state = state;
         this.links = links;
         this.messages = messages;
@@ -116,7 +113,6 @@ final class Reception {
         this.recall = recall;
         this.voters = voters;
         this.inSync = inSync;
-        this.exclusion = exclusion;
         this.comparison = new OwnerComparison(state, messages);
     }
 
@@ -158,7 +154,6 @@ final class Reception {
             sender.offset = message.header().offset();
             sender.offsetOfPrimary = message.header().isPrimary();
             safety.heard(sender, message.header());
-            exclusion.heard(sender, message.header());
             failures.heard(sender);
             manual.heard(sender, message.header());
             election.heard(sender);
@@ -294,7 +289,6 @@ final class Reception {
             handOver.answered(sender, header);
             claims.answered(sender, header);
             inSync.confirmed(sender, header);
-            exclusion.answered(sender, header);
         }
         if (news) {
             Node predecessor = sender.primary;

@@ -17,7 +17,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiPredicate;
 
 /**
  * Which nodes have failed. One node alone only suspects another (PFAIL): a node timeout has passed since it sent a ping,
@@ -54,7 +53,6 @@ public final class FailureDetector {
     private final ClusterState state;
     private final Messages messages;
     private final Pledges pledges;
-    private final BiPredicate<Node, Node> standsIn;
 
     /** The nodes whose hosts refuse connections, each with the time of the first refusal. */
     private final Map<Node, Long> refusing = new LinkedHashMap<>();
@@ -62,12 +60,10 @@ public final class FailureDetector {
     private final Set<Node> unreported = new LinkedHashSet<>();
     private long deafUntilMs;
 
-    /** @param standsIn whether a replica may replace its primary although that is back with no less data */
-    public FailureDetector(ClusterState state, Messages messages, Pledges pledges, BiPredicate<Node, Node> standsIn) {
+    public FailureDetector(ClusterState state, Messages messages, Pledges pledges) {
         this.state = state;
         this.messages = messages;
         this.pledges = pledges;
-        this.standsIn = standsIn;
     }
 
     /**
@@ -132,7 +128,7 @@ public final class FailureDetector {
      */
     public void heard(Node node) {
         if (node.behind) {
-            if (node.ownsSlots() && (hasReplicaWithMore(node) || hasStandIn(node))) {
+            if (node.ownsSlots() && hasReplicaWithMore(node)) {
                 if (node.isFailing()) {
                     failIfAgreed(node);
                 } else {
@@ -151,11 +147,6 @@ public final class FailureDetector {
     private boolean hasReplicaWithMore(Node primary) {
         return state.nodes().stream()
                 .anyMatch(node -> node.primary == primary && !node.isFailing() && state.records.hasMore(node, primary));
-    }
-
-    private boolean hasStandIn(Node primary) {
-        return state.nodes().stream()
-                .anyMatch(node -> node.primary == primary && !node.isFailing() && standsIn.test(node, primary));
     }
 
     /** To be called after every input: suspects nodes that have refused connections, and reports what has changed. */

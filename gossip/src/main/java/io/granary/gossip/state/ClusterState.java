@@ -91,6 +91,11 @@ public final class ClusterState {
         return List.copyOf(nodes.all());
     }
 
+    /** Whether a member is known to run Redis or Valkey. */
+    public boolean hasForeignMember() {
+        return nodes().stream().anyMatch(Node::isForeign);
+    }
+
     public Node randomNode() {
         return nodes().get(random.nextInt(nodes().size()));
     }

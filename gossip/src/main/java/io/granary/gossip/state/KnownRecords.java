@@ -1,5 +1,6 @@
 package io.granary.gossip.state;
 
+import io.granary.gossip.BusHeader;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Intact;
 import io.granary.gossip.NodeId;
@@ -18,11 +19,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The latest {@link InSyncRecord} of each shard that this node has heard of. Every node keeps all of them, since it may become a voter.
  *
- * <p>THE FENCE. Release 0.5 and other servers forget records as voters, and ignore them as primaries. So a message of such a member voids
- * the records of all terms so far. So does a nodes file that such a server may have written. The first term that is still valid travels
- * with the records, so a node that was away cannot bring a void one back.
+ * <p>THE FENCE is the first term whose records are valid. It travels with the records, so a node that was away cannot bring a void one
+ * back. A node raises it when it starts from a nodes file without records, because Redis or an old release may have dropped them. Release
+ * 0.6 also raises it before it serves without a record, and with each message of Redis or Valkey.
  */
 public final class KnownRecords {
+
+    /** How a node treats records. */
+    public enum Support {
+        /** Redis and Valkey store none. */
+        NONE,
+        /** Release 0.6 voids all of them beside Redis and Valkey. */
+        PURE_CLUSTERS,
+        FULL;
+
+        public static Support of(BusHeader header) {
+            return header.has(BusHeader.KEEPS_RECORDS) ? FULL : header.has(BusHeader.STORES_RECORDS) ? PURE_CLUSTERS : NONE;
+        }
+    }
 
     /** A record may arrive before the nodes of its shard are known. It is kept for this time without any. */
     private static final long ORPHAN_MS = 600_000;
@@ -87,6 +101,11 @@ public final class KnownRecords {
         raiseFence(told.term());
     }
 
+    /** Whether a member voids each new term at once. */
+    public boolean isFenceRising() {
+        return state.nodes().stream().anyMatch(node -> node.recordSupport == Support.PURE_CLUSTERS) && state.hasForeignMember();
+    }
+
     /** Voids the records of all terms that this node has heard of. */
     public void voidAll() {
         raiseFence(state.currentEpoch() + 1);
@@ -141,7 +160,7 @@ public final class KnownRecords {
     // -- messages
 
     boolean areToldTo(@Nullable Node receiver) {
-        return areUsed() && receiver != null && receiver.newest != null && !receiver.mayLackRecords;
+        return areUsed() && receiver != null && receiver.newest != null && receiver.recordSupport != Support.NONE;
     }
 
     /** The extensions of a heartbeat. {@code withRecords}: also the records of the sender's and the receiver's shard. */

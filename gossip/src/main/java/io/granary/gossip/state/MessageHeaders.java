@@ -72,7 +72,7 @@ final class MessageHeaders {
                         | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECALLS)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
                         | BusHeader.COUNTS_NAMED_VOTERS | BusHeader.STORES_RECORDS | (me.witness ? BusHeader.WITNESS : 0)
-                        | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
+                        | BusHeader.KEEPS_RECORDS | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
     }
 
@@ -81,9 +81,8 @@ final class MessageHeaders {
         // a node that would be a primary again after a crash is no bystander
         boolean standing = state.failover.standing || state.failover.succeeded != null || !state.out.isStored(state.failover.demotedFrom)
                 || state.records.hasUnclaimedTerm();
-        boolean counted = state.data.replication().counted() != null;
         return new BusHeader.Stamp(
-                boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, counted, state.myself.historyEpoch,
+                boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, state.myself.historyEpoch,
                 answered == 0 ? state.ownerCount() : 0);
     }
 }

@@ -117,7 +117,7 @@ public final class Messages {
         BusHeader.Stamp stamp = header.requireStamp();
         BusHeader.Stamp sure = new BusHeader.Stamp(
                 stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
-                stamp.counted(), stamp.historyEpoch(), 0);
+                stamp.historyEpoch(), 0);
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
                 MessageType.PONG, header.with(sure), gossip.contested(link.node),
                 withDecisions(link.node, true, knownOwners.ofAnswer(ping, true))));
@@ -275,8 +275,7 @@ public final class Messages {
     public void admitFailure() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
-            boolean foreign = node.newest == null && node.dataReceivedMs > 0;
-            if (link != null && foreign && !link.toldFailure) {
+            if (link != null && node.isForeign() && !link.toldFailure) {
                 link.toldFailure = true;
                 sender.sendAnyway(link, new BusMessage.Fail(headers.next(), state.myself.id));
             }

@@ -91,8 +91,6 @@ public final class Node {
 
     /** Whether the node has said that it is a primary that has lost data. */
     public boolean behind;
-    /** The config epoch that the node had when it last said whether it is {@link #behind}. */
-    public long behindEpoch;
 
     /** When the node has last said that it serves as a primary, and its offset then; 0 if this process has not heard that. */
     public long servedMs;
@@ -106,8 +104,11 @@ public final class Node {
     /** Whether its last message had {@link BusHeader#COUNTS_NAMED_VOTERS}. */
     public boolean countsNamedVoters;
 
-    /** Whether its last message lacked {@link BusHeader#STORES_RECORDS}, or it is only known from a nodes file without records. */
-    public boolean mayLackRecords;
+    /** How it treats in-sync records, according to its last message. */
+    public KnownRecords.Support recordSupport = KnownRecords.Support.FULL;
+
+    /** The config epoch in which the node has last told the record of its shard as a primary; {@code NO_EPOCH} if it has not. */
+    public long recordEpoch = ReplicationStatus.NO_EPOCH;
 
     /** What its present process has last said of its data; null if it has said nothing. */
     public PingExtension.@Nullable Copy copy;
@@ -202,6 +203,11 @@ public final class Node {
         eventInterest = "";
         sharedVersion = "";
         askedSequence = 0;
+    }
+
+    /** Whether this process has heard the node, and it runs Redis or Valkey. */
+    public boolean isForeign() {
+        return newest == null && dataReceivedMs > 0;
     }
 
     public long configEpoch() {

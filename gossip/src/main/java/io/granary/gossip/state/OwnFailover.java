@@ -21,9 +21,6 @@ public final class OwnFailover {
     /** Whether this primary was elected anew, and the voters have no record of the new term yet. */
     public boolean awaitsRecord;
 
-    /** The save with the fence that this primary has raised in order to serve without a record. */
-    public long fencedFrom;
-
     /** The primary that this node has replaced, until that is on disk and other nodes may be told; null otherwise. */
     public @Nullable Node succeeded;
 

@@ -40,7 +40,7 @@ final class PingExtensions {
     List<PingExtension> of(Link link) {
         List<PingExtension> extensions = new ArrayList<>();
         Node receiver = link.node;
-        boolean foreign = receiver == null || (receiver.newest == null && receiver.dataReceivedMs > 0);
+        boolean foreign = receiver == null || receiver.isForeign();
         // a node that has not stored its election yet speaks as a replica, and a replica has granted nothing
         if (state.failover.succeeded == null && !foreign) {
             for (SlotGrant grant : state.handOver.granting) {

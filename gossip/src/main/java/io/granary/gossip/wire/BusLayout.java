@@ -70,13 +70,16 @@ final class BusLayout {
     /** This version and each later one stand for a further message flag: the sender stores in-sync records. */
     static final int STAMP_VERSION_WITH_RECORDS = 2;
 
+    /** The same for the flag that the sender keeps them beside Redis and Valkey. */
+    static final int STAMP_VERSION_KEEPING_RECORDS = 3;
+
     static final int STAMP_BEHIND = 1;
 
     static final int STAMP_STANDING = 2;
 
     static final int STAMP_SURE = 4;
 
-    static final int STAMP_COUNTED = 8;
+    // Release 0.6 sets and reads the flag 8, so it must stay zero.
 
     /** The four highest flags of the stamp are further message flags. */
     static final int STAMP_MESSAGE_FLAGS_MASK = 0xf0;

@@ -41,9 +41,11 @@ final class InSyncModelTest {
             in-sync-voters,  UNTOLD_RECORD
             in-sync-import,  READY_WITHOUT_RECORD
             in-sync-import,  READY_WITHOUT_QUORUM
-            in-sync-upgrade, IGNORED_OLD_NODE
+            in-sync-upgrade, NO_EPOCH_FOR_REDIS
+            in-sync-upgrade, EPOCH_BY_HEARSAY
+            in-sync-upgrade, VOTER_TURNS_UNSEEN
+            in-sync-upgrade, UNREVOKED_SET
             in-sync-upgrade, UNSAVED_FENCE
-            in-sync-upgrade, UNFENCED_PRIMARY
             in-sync-upgrade, UNFENCED_START
             """)
     void eachRuleIsNeeded(String model, String dropped) throws IOException, InterruptedException {

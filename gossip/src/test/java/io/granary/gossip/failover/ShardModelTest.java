@@ -23,8 +23,7 @@ final class ShardModelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"REFUSAL_EXCLUDES", "PRIMARY_GIVES_UP", "CANDIDATE_GIVES_UP", "FILES_ARE_TRUSTED", "MEMORY_COUNTS",
-        "ANY_STANDS_IN"})
+    @ValueSource(strings = {"REFUSAL_EXCLUDES", "PRIMARY_GIVES_UP", "CANDIDATE_GIVES_UP", "FILES_ARE_TRUSTED", "MEMORY_COUNTS"})
     void eachRuleIsNeeded(String dropped) throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireViolationWith(dropped);
     }

@@ -33,12 +33,12 @@ final class ToldOffsetTest {
     private long sequence;
 
     private void stamp(Peer peer, boolean behind) {
-        peer.stamp = new BusHeader.Stamp(7, ++sequence, 0, 0, false, behind, false, false);
+        peer.stamp = new BusHeader.Stamp(7, ++sequence, 0, 0, false, behind, false);
     }
 
     /** A replica has this offset in its replication log. Returns the offset that it tells its primary. */
     private static long told(Subject replica, Peer primary, long offset, boolean linked) {
-        replica.give(new Input.Replicated(new ReplicationStatus(offset, HISTORY_EPOCH, linked ? 0 : Long.MAX_VALUE, true, linked, null)));
+        replica.give(new Input.Replicated(new ReplicationStatus(offset, HISTORY_EPOCH, linked ? 0 : Long.MAX_VALUE, true, linked)));
         replica.outputs.clear();
         primary.ping();
         return replica.sent(BusMessage.Heartbeat.class).getLast().header().offset();
@@ -110,7 +110,7 @@ final class ToldOffsetTest {
         sibling.primary = primary.id;
         sibling.offset = 150;
         for (long epoch : new long[] {ReplicationStatus.NO_EPOCH, HISTORY_EPOCH - 1, HISTORY_EPOCH, HISTORY_EPOCH + 1}) {
-            sibling.stamp = new BusHeader.Stamp(8, ++sequence, 0, 0, false, false, false, false, epoch, 0);
+            sibling.stamp = new BusHeader.Stamp(8, ++sequence, 0, 0, false, false, false, epoch, 0);
             sibling.ping();
             assertEquals(epoch > HISTORY_EPOCH ? 149 : 200, told(replica, primary, 200, false));
         }
@@ -128,9 +128,9 @@ final class ToldOffsetTest {
         hood.meet(replica, primary);
         hood.pass(2000);
         assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id().hex(), false)));
-        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, 0, true, true, null)));
-        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, Long.MAX_VALUE, true, false, null)));
-        primary.give(new Input.Replicated(new ReplicationStatus(100, HISTORY_EPOCH + 1, 0, true, true, null)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, 0, true, true)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, Long.MAX_VALUE, true, false)));
+        primary.give(new Input.Replicated(new ReplicationStatus(100, HISTORY_EPOCH + 1, 0, true, true)));
         hood.pass(2000);
 
         primary.give(new Input.StartedBehind());

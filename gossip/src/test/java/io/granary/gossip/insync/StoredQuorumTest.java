@@ -42,13 +42,13 @@ final class StoredQuorumTest {
 
     private InSyncState state() {
         InSyncRecord stored = latest.term() == TERM ? latest : null;
-        return new InSyncState(latest, copies, false, new InSyncState.Mandate(true, false, TERM, stored, false));
+        return new InSyncState(latest, copies, false, new InSyncState.Mandate(true, TERM, stored, false));
     }
 
     private void inherit(Set<NodeId> members, NodeId... set) {
         log.term = log.term == 0 ? TERM : log.term;
         latest = new InSyncRecord(primary.view.myself().shard(), TERM - 1, 7, members, Set.of(set), new LogPosition(TERM - 1, 50));
-        quorum = new StoredQuorum(log, () -> { }, primary.view, state(), null);
+        quorum = new StoredQuorum(log, null);
         update();
     }
 
@@ -63,7 +63,6 @@ final class StoredQuorumTest {
     }
 
     private long catchUp(NodeId replica) {
-        log.sessions.put(replica, "session");
         log.acknowledged.put(replica, log.offset);
         update();
         return log.acknowledged.get(replica);

@@ -72,13 +72,13 @@ final class FailureDetectorTest {
         Subject replica = Subject.fresh();
         List<Peer> primaries = List.of(new Peer(replica, 'a'), new Peer(replica, 'b'), new Peer(replica, 'c'));
         Peer behind = primaries.getLast();
-        behind.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, true, false, false);
+        behind.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, true, false);
         for (Peer primary : primaries) {
             primary.slots = SlotSet.of(primaries.indexOf(primary));
             primary.ping();
         }
         assertEquals("OK", replica.ask(new OperatorRequest.Replicate(behind.id.hex(), false)));
-        replica.give(new Input.Replicated(new ReplicationStatus(200, ReplicationStatus.NO_EPOCH, 0, true, true, null)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, ReplicationStatus.NO_EPOCH, 0, true, true)));
         replica.pass(ageMs);
         assertTrue(behind.seen().is(NodeFlag.PFAIL));
 

@@ -108,12 +108,12 @@ final class MembershipTest {
     void aNodeThatIsAnsweredAsAStrangerMeetsAgainUntilItIsAMember() {
         Peer.Subject subject = Peer.Subject.fresh();
         Peer peer = new Peer(subject, 'a');
-        peer.stamp = new BusHeader.Stamp(1, 1, 0, 0, false, false, false, false);
+        peer.stamp = new BusHeader.Stamp(1, 1, 0, 0, false, false, false);
         peer.pong();
         subject.outputs.clear();
         subject.pass(1500);
         assertEquals(1, meets(subject));
-        peer.stamp = new BusHeader.Stamp(1, 2, 1, 0, false, false, false, false);
+        peer.stamp = new BusHeader.Stamp(1, 2, 1, 0, false, false, false);
         peer.pong();
         subject.outputs.clear();
         subject.pass(5000);

@@ -2,7 +2,6 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.tier.Seeds;
@@ -48,6 +47,30 @@ final class ExclusionSimulationTest {
         start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
         Voting.begin(simulation);
         Releases.begin(simulation);
+        survivesChaos(nodeTimeoutMs);
+    }
+
+    /** Each record then needs a config epoch. With an odd seed, release 0.6 voids all records for some time. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    @Tag("system")
+    void noElectedReplicaLacksAnAcknowledgedWriteBesideRedis(long seed) {
+        simulation = new Simulation(seed);
+        long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
+        start(3, 1 + simulation.random().nextInt(2), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
+        simulation.start(1, nodeTimeoutMs);
+        SimulatedNode redis = simulation.nodes().getLast();
+        redis.appearAs(Server.REDIS);
+        simulation.meet(member(0, 0), redis);
+        simulation.awaitAgreement(20_000);
+        if (seed % 2 != 0) {
+            member(1, 1).appearAs(Server.PREVIOUS_RELEASE);
+            simulation.timeline().in(simulation.random().nextLong(40 * nodeTimeoutMs), () -> member(1, 1).appearAs(Server.GRANARY));
+        }
+        survivesChaos(nodeTimeoutMs);
+    }
+
+    private void survivesChaos(long nodeTimeoutMs) {
         FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
         chaos.neverForce();
         chaos.badWires();
@@ -61,7 +84,7 @@ final class ExclusionSimulationTest {
         chaos.mend();
         simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
         awaitCounted();
-        assertThat(eachShardTakesAWrite(10_000)).as("seed %d: writes are acknowledged again", seed).isTrue();
+        assertThat(eachShardTakesAWrite(10_000)).as("seed %d: writes are acknowledged again", simulation.seed()).isTrue();
     }
 
     /** The machine has the primary of one shard and a replica of another. So an election and an exclusion need the same two voters. */
@@ -194,18 +217,12 @@ final class ExclusionSimulationTest {
         return node.view().myself().isPrimary();
     }
 
-    /** Waits until each shard has one primary, which counts all its replicas in its present epoch. */
+    /** Waits until each shard has one primary, whose stored set has all its replicas. */
     private void awaitCounted() {
-        boolean counted = simulation.runUntil(() -> simulation.nodes().stream().filter(node -> {
-            if (node.inSync().latest() != null) {
-                return !leads(node) && node.inSync().isInSync(node.id())
-                        && simulation.nodes().stream().anyMatch(other -> node.inSync().latest().equals(other.inSync().mandate().stored()));
-            }
-            CountedReplicas told = node.replication().counted();
-            return !leads(node) && told != null && told.nodes().contains(node.id())
-                    && told.configEpoch() == simulation.nodes().stream().filter(other -> other.id().equals(node.view().myself().primary()))
-                            .mapToLong(primary -> primary.view().myself().configEpoch()).sum();
-        }).count() == simulation.nodes().size() - primaries, 60_000);
+        List<SimulatedNode> members = IntStream.range(0, primaries).mapToObj(promise::members).flatMap(List::stream).toList();
+        boolean counted = simulation.runUntil(() -> members.stream().filter(node -> !leads(node) && node.inSync().isInSync(node.id())
+                && members.stream().anyMatch(other -> node.inSync().latest().equals(other.inSync().mandate().stored())))
+                .count() == members.size() - primaries, 60_000);
         assertThat(counted).as("seed %d: every replica counts", simulation.seed()).isTrue();
     }
 

@@ -82,7 +82,8 @@ final class FailoverChaos implements Invariant {
 
     @Override
     public void does(SimulatedNode node, Output output, long nowMs) {
-        boolean won = output instanceof Output.Promote || output instanceof Output.EpochConfirmed;
+        boolean won = output instanceof Output.Promote
+                || (output instanceof Output.Log(Output.Level _, String text) && text.startsWith("The voters have stored"));
         boolean voted = output instanceof Output.Send(long _, BusMessage.FailoverAuthAck _);
         if (ambushes > 0 && (won || voted && random.nextInt(4) == 0)) {
             ambushes--;

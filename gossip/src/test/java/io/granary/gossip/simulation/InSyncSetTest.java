@@ -24,13 +24,9 @@ final class InSyncSetTest extends OnQuorumCluster {
     private void awaitStored(int size) {
         await(() -> {
             InSyncState.Mandate mandate = primary.inSync().mandate();
-            return mandate.stored() != null && mandate.stored().set().size() == size && !mandate.logged();
+            return mandate.stored() != null && mandate.stored().set().size() == size;
         });
         simulation.run(NODE_TIMEOUT_MS / 2);
-    }
-
-    private void awaitLogged() {
-        await(() -> !primary.inSync().mandate().recorded() && replica.inSync().latest() == null && replica.replication().counts());
     }
 
     private void leaveBehind(SimulatedNode lagging) {
@@ -173,50 +169,22 @@ final class InSyncSetTest extends OnQuorumCluster {
     }
 
     @Test
-    void aMemberOfAnEarlierReleaseVoidsTheRecordsUntilItIsUpgraded() {
-        startThreeMembers();
-        long term = primary.inSync().latest().term();
-        third.storesRecords(false);
-        awaitLogged();
-        awaitWrite();
-        assertThat(onDisk(primary).records()).isEmpty();
-        assertThat(onDisk(primary).fence()).isGreaterThan(term);
-
-        third.storesRecords(true);
-        awaitStored(3);
-        assertThat(replica.replication().counted().nodes()).isEmpty();
-        awaitWrite();
-    }
-
-    @Test
-    void aReplicaThatHasMissedADowngradeIsNotElectedWithItsRecord() {
-        start(3);
+    void aClusterThatGetsTheWriteQuorumAfterARestartStoresRecordsBesideADeadMember() {
+        simulation.start(5, NODE_TIMEOUT_MS);
+        simulation.formShards(3);
+        node(5).kill(false);
+        simulation.run(3 * NODE_TIMEOUT_MS);
+        nodes(1, 4).forEach(node -> node.kill(false));
+        primary = node(1);
+        for (SimulatedNode node : nodes(1, 4)) {
+            node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS));
+            node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, true, "")));
+            node.start();
+        }
         awaitStored(2);
-        cutOff(List.of(replica));
-        primary.storesRecords(false);
-        node(2).storesRecords(false);
-        simulation.run(2 * NODE_TIMEOUT_MS);
-        awaitWrite();
-        primary.kill(true);
-        node(2).storesRecords(true);
-        nodes(2, 3).forEach(InSyncSetTest::restart);
-        simulation.network().heal();
-
-        assertThatTheReplicaIsNotElected();
-        assertThat(replica.inSync().latest()).isNull();
-    }
-
-    @Test
-    void aReplicaThatHasMissedAnUpgradeIsNotElectedWithItsLoggedSet() {
-        storesRecords = false;
-        start(3);
-        replica.replication().stuck(true);
-        simulation.nodes().forEach(node -> node.storesRecords(true));
-        simulation.run(2 * NODE_TIMEOUT_MS);
-        awaitWrite();
         primary.kill(true);
 
-        assertThatTheReplicaIsNotElected();
+        await(() -> leads(node(4)));
     }
 
     @Test

@@ -218,7 +218,7 @@ final class NamedVotersTest extends OnQuorumCluster {
         simulation.nameVoters(List.of());
         simulation.ask(primary, meet);
         await(() -> primary.view().node(redis.id()) != null);
-        assertThat(simulation.ask(primary, Voting.request(nodes(1, 3), false)).error()).contains(redis.id() + " runs another server");
+        assertThat(simulation.ask(primary, Voting.request(nodes(1, 3), false)).error()).contains(redis.id() + " runs Redis or Valkey");
     }
 
     @Test

@@ -20,9 +20,6 @@ abstract class OnQuorumCluster {
     NoAcknowledgedWriteLost promise;
     SlotMoves moves;
 
-    /** Whether new nodes say that they store in-sync records. Otherwise the cluster has the rules of release 0.5. */
-    boolean storesRecords = true;
-
     void start(int shards) {
         start(shards, 1);
     }
@@ -48,7 +45,6 @@ abstract class OnQuorumCluster {
         simulation.start(count, NODE_TIMEOUT_MS);
         for (SimulatedNode node : simulation.nodes().reversed().subList(0, count)) {
             node.reconfigure(node.settings().withReplicas(new ReplicaSettings(0, false, 1, false, 10_000, true, "")));
-            node.storesRecords(storesRecords);
             node.replication().durable(true);
             node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).excludingAfter(NODE_TIMEOUT_MS * 3 / 4));
         }

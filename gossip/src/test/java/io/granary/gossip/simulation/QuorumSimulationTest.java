@@ -141,12 +141,9 @@ final class QuorumSimulationTest {
         assertThat(whole).as("seed " + simulation.seed() + ": every replica counts").isTrue();
     }
 
-    /**
-     * A restarted replica reads in the replication log that it is a counted replica. This entry is older than the restart. Since then, the
-     * primary has acknowledged writes without this replica.
-     */
+    /** The primary has acknowledged writes without the replica since its restart. */
     @Test
-    void aReplicaThatCatchesUpDoesNotTrustWhatWasToldBefore() {
+    void aRestartedReplicaIsNotElectedBeforeItHasCaughtUp() {
         Simulation simulation = new Simulation(1);
         start(simulation, 1, 1000);
         NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);

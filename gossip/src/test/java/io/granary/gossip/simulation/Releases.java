@@ -1,6 +1,6 @@
 package io.granary.gossip.simulation;
 
-/** Chooses by the seed whether the voters store the in-sync sets, the primaries log them, or the cluster switches back and forth. */
+/** Chooses by the seed whether nodes of release 0.6 void the in-sync records from time to time. */
 final class Releases {
 
     private static final int SWITCHES = 12;
@@ -9,18 +9,16 @@ final class Releases {
     private Releases() {}
 
     static void begin(Simulation simulation) {
-        switch (Math.floorMod(simulation.seed(), 4)) {
-            case 2 -> simulation.nodes().forEach(node -> node.storesRecords(false));
-            case 3 -> alternate(simulation, SWITCHES);
-            default -> { }
+        if (Math.floorMod(simulation.seed(), 4) == 3) {
+            alternate(simulation, SWITCHES);
         }
     }
 
     private static void alternate(Simulation simulation, int left) {
         SimulatedNode node = simulation.nodes().get(simulation.random().nextInt(simulation.nodes().size()));
-        node.storesRecords(false);
+        node.appearAs(Server.PREVIOUS_RELEASE);
         simulation.timeline().in(simulation.random().nextLong(PERIOD_MS_MAX), () -> {
-            node.storesRecords(true);
+            node.appearAs(Server.GRANARY);
             if (left > 0) {
                 simulation.timeline().in(simulation.random().nextLong(PERIOD_MS_MAX), () -> alternate(simulation, left - 1));
             }

@@ -1,18 +1,15 @@
 package io.granary.gossip.simulation;
 
-import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.DataChange;
 import io.granary.gossip.GossipSettings;
-import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Gossip;
 import io.granary.gossip.nodesfile.NodesFile;
@@ -64,7 +61,7 @@ final class SimulatedNode implements Station {
     private ClusterView view;
     private InSyncState inSync = InSyncState.NONE;
     private ReplicationStatus told = ReplicationStatus.NONE;
-    private boolean storesRecords = true;
+    private Server server = Server.GRANARY;
     private int incarnation;
     private long lastAccepted;
     private long lastQuestion;
@@ -244,9 +241,12 @@ final class SimulatedNode implements Station {
         return inSync;
     }
 
-    /** Sets whether the messages of the node say that it stores in-sync records. Those of release 0.5 do not. */
-    void storesRecords(boolean on) {
-        storesRecords = on;
+    void appearAs(Server other) {
+        server = other;
+    }
+
+    Server server() {
+        return server;
     }
 
     boolean isRefusedBy(NodeId other) {
@@ -341,9 +341,8 @@ final class SimulatedNode implements Station {
 
     private void handle(Input input) {
         boolean rare = tickMs > TICK_MS;
-        boolean compares = replication.counted() != null && !replication.isPrimary();
         boolean moved = !inSync.copies().isEmpty() && (told.offset() != replication.offset() || told.log().term() != replication.term());
-        if (rare || (input instanceof Input.Received && (compares || moved))) {
+        if (rare || (input instanceof Input.Received && moved)) {
             // the node's answer contains its offset, and a candidate relies on it
             process(new Input.Replicated(replication.status()));
         }
@@ -367,7 +366,7 @@ final class SimulatedNode implements Station {
     private void carryOut(Output output) {
         switch (output) {
             case Output.Connect(long link, String host, int busPort) -> network.connect(this, link, host, busPort);
-            case Output.Send(long link, BusMessage message) -> network.send(this, link, storesRecords ? message : asOlder(message));
+            case Output.Send(long link, BusMessage message) -> network.send(this, link, server.translate(message));
             case Output.Close(long link) -> network.close(this, link);
             case Output.Save save -> save(save);
             case Output.Publish(ClusterView published) -> view = published;
@@ -386,7 +385,6 @@ final class SimulatedNode implements Station {
                 inSync = state;
                 replication.look(view);
             }
-            case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(view, epoch);
             case Output.Refuses(NodeId other, boolean on) -> refusals.put(other, on);
             case Output.DataChanged(DataChange change) -> {
                 if (change == DataChange.ACCEPTED || change == DataChange.ACCEPTED_ALONE) {
@@ -402,24 +400,6 @@ final class SimulatedNode implements Station {
             }
             case Output.Log(Output.Level level, String text) -> simulation.log(this, level, text);
         }
-    }
-
-    private static BusMessage asOlder(BusMessage message) {
-        BusHeader now = message.header();
-        BusHeader older = new BusHeader(
-                now.sender(), now.currentEpoch(), now.configEpoch(), now.offset(), now.slots(), now.primary(), now.ip(), now.port(),
-                now.secondPort(), now.busPort(), now.flags(), now.ok(), now.messageFlags() & ~BusHeader.STORES_RECORDS, now.stamp());
-        return switch (message) {
-            case BusMessage.Heartbeat each -> new BusMessage.Heartbeat(each.type(), older, each.gossip(), each.extensions().stream()
-                    .filter(told -> !(told instanceof InSyncRecord || told instanceof PingExtension.Fence))
-                    .filter(told -> !(told instanceof PingExtension.Copy)).toList());
-            case BusMessage.Fail each -> new BusMessage.Fail(older, each.node());
-            case BusMessage.Update each -> new BusMessage.Update(older, each.configEpoch(), each.node(), each.slots());
-            case BusMessage.FailoverAuthRequest _ -> new BusMessage.FailoverAuthRequest(older);
-            case BusMessage.FailoverAuthAck _ -> new BusMessage.FailoverAuthAck(older);
-            case BusMessage.MfStart _ -> new BusMessage.MfStart(older);
-            case BusMessage.Publish _, BusMessage.Module _ -> throw new AssertionError("the machine sends no " + message.type());
-        };
     }
 
     private void save(Output.Save save) {

@@ -1,17 +1,15 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.Input;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.WriteQuorum;
-import io.granary.gossip.machine.QuorumRules;
-import java.util.ArrayList;
+import io.granary.gossip.insync.StoredQuorum;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The write quorum of a simulated primary: which replicas it knows, and up to which offset it may acknowledge writes. */
@@ -22,7 +20,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     private final Map<SimulatedNode, Acknowledgement> acknowledgements = new HashMap<>();
 
     /** Null unless the node is a primary. */
-    private @Nullable QuorumRules rules;
+    private @Nullable StoredQuorum rules;
     private @Nullable NodeId predecessor;
     private long reached;
     private boolean otherZones;
@@ -70,21 +68,11 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
             return;
         }
         if (rules == null) {
-            rules = new QuorumRules(this, predecessor, node.replication().counted());
+            rules = new StoredQuorum(this, predecessor);
             predecessor = null;
             activeSinceMs = node.clockMs();
         }
         rules.look(view, node.inSync());
-    }
-
-    long silentEpoch() {
-        return rules == null ? ReplicationStatus.NO_EPOCH : rules.silentEpoch();
-    }
-
-    void epochConfirmed(ClusterView view, long epoch) {
-        if (rules != null) {
-            rules.epochConfirmed(view, epoch);
-        }
     }
 
     /** A replica has fetched new writes. Before that, it had the log up to this offset. */
@@ -108,19 +96,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     private @Nullable Acknowledgement connected(SimulatedNode replica) {
         Acknowledgement last = acknowledgements.get(replica);
         boolean same = last != null && last.session.equals(replica.replication().session()) && replica.replication().aims(node);
-        return same ? last : null;
+        return same && replica.server() != Server.REDIS ? last : null;
     }
 
     @Override
-    public List<WriteQuorum.Follower> followers() {
-        List<WriteQuorum.Follower> followers = new ArrayList<>();
-        for (SimulatedNode each : simulation.nodes()) {
-            Acknowledgement last = connected(each);
-            if (last != null) {
-                followers.add(new WriteQuorum.Follower(each.id(), last.session));
-            }
-        }
-        return followers;
+    public Set<NodeId> followers() {
+        return simulation.nodes().stream().filter(each -> connected(each) != null).map(SimulatedNode::id).collect(Collectors.toSet());
     }
 
     @Override
@@ -179,11 +160,6 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
                 node.give(input);
             }
         });
-    }
-
-    @Override
-    public boolean tell(CountedReplicas counted) {
-        return node.replication().tell(counted);
     }
 
     @Override

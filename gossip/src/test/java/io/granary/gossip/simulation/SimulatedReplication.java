@@ -1,12 +1,10 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.Input;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -43,10 +41,6 @@ final class SimulatedReplication {
     private int sessions;
     /** The rules of {@code cluster-write-quorum}; null without that directive. */
     private SimulatedQuorum quorum;
-    /** The counted replicas of the current or last primary, as far as this process knows them. */
-    private CountedReplicas counted;
-    /** The entries in the log that name the counted replicas, by the ID of the entry. */
-    private final Map<Long, CountedReplicas> told = new HashMap<>();
     /** The number of writes that were certainly saved; -1 if that is random. */
     private int saved = -1;
     /** The config epoch in which the history of the data began, and the number of writes before it. */
@@ -79,7 +73,6 @@ final class SimulatedReplication {
         paused = false;
         behind = false;
         awaited = -1;
-        counted = null;
         if (quorum != null) {
             quorum.forget();
         }
@@ -97,39 +90,9 @@ final class SimulatedReplication {
         }
     }
 
-    void epochConfirmed(ClusterView view, long epoch) {
-        quorum.epochConfirmed(view, epoch);
-    }
-
     /** Whether the node may acknowledge the write at this index. */
     boolean isSafe(int index) {
         return quorum == null || quorum.covers(index + 2);
-    }
-
-    CountedReplicas counted() {
-        return counted;
-    }
-
-    /** Appends the counted replicas to the log. Returns false while writes are paused. */
-    boolean tell(CountedReplicas replicas) {
-        if (paused) {
-            return false;
-        }
-        long id = random.nextLong();
-        told.put(id, replicas);
-        writes.add(id);
-        return true;
-    }
-
-    /** Reads which replicas are counted from the new entries of the primary's log. The entries before them came as a snapshot. */
-    private void hear(SimulatedReplication primary, List<Long> more) {
-        for (long id : more) {
-            CountedReplicas now = primary.told.get(id);
-            if (now != null) {
-                counted = counted != null || now.sessions().contains(session()) ? now : counted;
-                told.put(id, now);
-            }
-        }
     }
 
     /** The name of the current session between the node and its primary. */
@@ -186,7 +149,7 @@ final class SimulatedReplication {
 
     /** Whether this replica knows that it counts for the write quorum. */
     boolean counts() {
-        return node.inSync().isInSync(node.id()) || (counted != null && counted.nodes().contains(node.id()));
+        return node.inSync().isInSync(node.id());
     }
 
     /** Whether the node has this write at this index. */
@@ -244,8 +207,7 @@ final class SimulatedReplication {
     ReplicationStatus status() {
         long silenceMs = following == null ? 0 : heardMs < 0 ? Long.MAX_VALUE : timeline.nowMs() - heardMs;
         return new ReplicationStatus(
-                offset(), historyEpoch, silenceMs, true, following == null || linked, following == null ? null : counted,
-                quorum == null ? ReplicationStatus.NO_EPOCH : quorum.silentEpoch(),
+                offset(), historyEpoch, silenceMs, true, following == null || linked,
                 new ReplicationStatus.Log(term(), durable ? offset() : -1, false));
     }
 
@@ -262,7 +224,6 @@ final class SimulatedReplication {
         following = primary;
         behind = false;
         linked &= !another;
-        counted = another ? null : counted;
         sessions += another ? 1 : 0;
         life++;
         fetch(life);
@@ -298,11 +259,9 @@ final class SimulatedReplication {
             int piece = quorum == null || random.nextBoolean() ? missing : random.nextInt(missing + 1);
             int taken = Math.clamp(limit - writes.size(), 0, piece);
             List<Long> more = theirs.subList(writes.size(), writes.size() + taken);
-            hear(primary.replication(), more);
             writes.addAll(more);
         } else {
             writes = new ArrayList<>(theirs);
-            counted = null;
         }
         if (writes.size() >= primary.replication().historyStart) {
             historyEpoch = primary.replication().historyEpoch;

@@ -63,20 +63,4 @@ final class StaleKnowledgeTest extends OnQuorumCluster {
 
         assertThat(replica.disk().file().records().records()).contains(node(2).inSync().latest());
     }
-
-    /** The member of the earlier release is dead, so none of its messages raises the fence. */
-    @Test
-    void aWinnerWithLoggedSetsHasItsVotersStoreAFence() {
-        storesRecords = false;
-        start(3);
-        join().kill(true);
-        nodes(1, 4).forEach(node -> node.storesRecords(true));
-        simulation.run(NODE_TIMEOUT_MS);
-        primary.kill(false);
-        await(() -> leads(replica));
-        long term = replica.view().myself().configEpoch();
-        awaitWrite();
-
-        assertThat(nodes(2, 4)).filteredOn(voter -> voter.disk().file().records().fence() > term).hasSizeGreaterThan(1);
-    }
 }

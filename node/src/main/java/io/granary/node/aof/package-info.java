@@ -18,7 +18,7 @@
  * configured: written to the file, or with {@code appendfsync always} also synced. A reply to a read waits in the same way if
  * the file does not have the last change of the slot yet ({@code SlotEnds}). So no client learns a value that a crash takes
  * back. With {@code cluster-write-quorum majority} it also waits until so many replicas have the write that no replica without
- * it can be elected ({@code WriteQuorum} and {@code Proof} in {@code gossip}, ADR 32). After a failed sync, the node no
+ * it can be elected ({@code StoredQuorum} and {@code Survey} in {@code gossip}, ADR 32). After a failed sync, the node no
  * longer relies on the file, and replaces it by a new base.
  */
 package io.granary.node.aof;

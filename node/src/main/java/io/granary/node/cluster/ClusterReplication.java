@@ -96,7 +96,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         if (file.offset() > 0) {
             // a link would say that these data are those of the present primary, but they may be those of another shard
             long epoch = epochOf(file.id(), file.offset());
-            return new ReplicationStatus(file.offset(), epoch, replication.linkDownMs(), true, false, null, ReplicationStatus.NO_EPOCH,
+            return new ReplicationStatus(file.offset(), epoch, replication.linkDownMs(), true, false,
                     new ReplicationStatus.Log(epoch, syncedOffset, true));
         }
         // a full sync may replace both in between, and the new ID must not get the old offset
@@ -106,7 +106,6 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         boolean turning = turns.get() > 0;
         ReplicationStatus status = new ReplicationStatus(
                 offset, epochOf(ids.id(), offset), replication.linkDownMs(), replication.synced(), replication.linked(),
-                replication.isReplica() ? replication.counted() : null, replicas.quorum().silentEpoch(),
                 new ReplicationStatus.Log(term, syncedOffset, loading));
         return turning ? status.unlinked() : status;
     }
@@ -158,11 +157,6 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void reelected(long epoch) {
         roles.execute(() -> replication.dataset().reelected(epoch));
-    }
-
-    @Override
-    public void epochConfirmed(long epoch) {
-        roles.execute(() -> replicas.quorum().epochConfirmed(epoch));
     }
 
     @Override

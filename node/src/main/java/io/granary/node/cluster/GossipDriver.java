@@ -448,7 +448,7 @@ public final class GossipDriver {
     /** Gives the machine a message that has arrived on a link. */
     void handleMessage(long link, BusMessage message) {
         ReplicationStatus status = replication.status();
-        if (status.counted() != null || (tellsPosition && (status.offset() != told.offset() || !status.log().equals(told.log())))) {
+        if (tellsPosition && (status.offset() != told.offset() || !status.log().equals(told.log()))) {
             // a candidate relies on the offset in the answer
             handle(new Input.Replicated(status));
         }
@@ -504,7 +504,6 @@ public final class GossipDriver {
             case Output.Promote(long epoch) -> promote(epoch);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);
             case Output.InSyncChanged(InSyncState state) -> inSyncChanged(state);
-            case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);
             case Output.PauseWrites(long forMs) -> replication.pauseWrites(forMs, this::paused);
             case Output.ResumeWrites _ -> replication.resumeWrites();

@@ -24,9 +24,6 @@ interface ReplicationOrders {
     /** This primary has been elected anew, against a replica that may have begun a history of its own. */
     void reelected(long epoch);
 
-    /** A majority has stored this config epoch of this primary, so that the write quorum may go on without silent replicas. */
-    void epochConfirmed(long epoch);
-
     /** The in-sync set of this shard, or the rules for it, have changed. {@code machine} takes the resulting inputs, on any thread. */
     void inSyncChanged(InSyncState state, Consumer<Input> machine);
 

@@ -104,7 +104,7 @@ public final class EmbeddedNode {
         };
         InSyncState ofPrimary = primary.running().replication().inSync();
         boolean stored = Objects.equals(ofPrimary.mandate().stored(), running().replication().inSync().latest());
-        return eligible && !(stored && running().replication().isInSyncSet(primary.view().myself().configEpoch()));
+        return eligible && !(stored && running().replication().isInSyncSet());
     }
 
     /** Whether this primary cannot confirm writes until its replicas catch up. False if its settings need replicas that it lacks. */

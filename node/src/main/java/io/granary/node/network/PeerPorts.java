@@ -4,7 +4,6 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
-import io.granary.gossip.WriteQuorum;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
@@ -168,8 +167,8 @@ public final class PeerPorts {
     }
 
     /** As {@link #ofPrimary}, for a replica. It is never the data port, where a client would read other keys. */
-    public int ofReplica(WriteQuorum.@Nullable Follower replica, int server) {
-        return shown(replica == null ? null : replica.node(), Kind.REPLICA, server);
+    public int ofReplica(@Nullable NodeId replica, int server) {
+        return shown(replica == null ? null : replica, Kind.REPLICA, server);
     }
 
     /** As in Redis, {@code tls-replication} chooses between the two ports of a node. */

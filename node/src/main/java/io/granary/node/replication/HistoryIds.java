@@ -2,7 +2,7 @@ package io.granary.node.replication;
 
 import static io.granary.gossip.ReplicationStatus.NO_EPOCH;
 
-import io.granary.gossip.NodeView;
+import io.granary.gossip.ClusterView;
 import java.util.HexFormat;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +14,12 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * 14 digits   random; in a branch: the mark b0a, 5 digits that name the branch, and 6 random ones
  *  6 digits   the beginning of the shard ID, because the epochs of other shards and clusters mean nothing here
- *  8 digits   the config epoch of the primary, or its reserved term
+ *  8 digits   the lowest 32 bits of the config epoch of the primary, or its reserved term
  * 12 digits   the lowest 48 bits of the offset
  * </pre>
+ *
+ * <p>Only CLUSTER SET-CONFIG-EPOCH leads to epochs of more than 32 bits. Their higher bits are mixed into the digits of the shard, and the
+ * reader takes them from the epochs that it knows.
  *
  * <p>A node that restarts and reaches no other one cannot ask whether its folder is the latest. So its history is a new <em>branch</em>,
  * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
@@ -29,23 +32,23 @@ public final class HistoryIds implements Supplier<String> {
     private static final int EPOCH_AT = 20;
     private static final int OFFSET_AT = 28;
     private static final int DIGITS = 40;
-    private static final long EPOCH_MAX = 0xffff_ffffL;
+    private static final int SHARD_MASK = 0xff_ffff;
     private static final int UNSTORED_OFFSET_BITS = 16;
 
     private final Supplier<String> names;
-    private final Supplier<@Nullable NodeView> myself;
+    private final Supplier<@Nullable ClusterView> cluster;
     private final Supplier<String> present;
     /** The branch that this process has begun; empty if there is none, or once the node has become a replica. */
     private volatile String ownBranch = "";
 
     /**
      * @param names 40 random hexadecimal digits each
-     * @param myself this node; null outside a cluster
+     * @param cluster null outside a cluster
      * @param present the present ID of this node's history
      */
-    public HistoryIds(Supplier<String> names, Supplier<@Nullable NodeView> myself, Supplier<String> present) {
+    public HistoryIds(Supplier<String> names, Supplier<@Nullable ClusterView> cluster, Supplier<String> present) {
         this.names = names;
-        this.myself = myself;
+        this.cluster = cluster;
         this.present = present;
     }
 
@@ -93,12 +96,21 @@ public final class HistoryIds implements Supplier<String> {
     }
 
     private long epochOf(@Nullable String id) {
-        NodeView me = myself.get();
-        if (me == null || id == null || id.length() != DIGITS || !id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
-                || !id.chars().allMatch(HexFormat::isHexDigit)) {
+        ClusterView view = cluster.get();
+        if (view == null || id == null || id.length() != DIGITS || !id.chars().allMatch(HexFormat::isHexDigit)) {
             return NO_EPOCH;
         }
-        return HexFormat.fromHexDigitsToLong(id, EPOCH_AT, OFFSET_AT);
+        for (long known : new long[] {0, view.myself().configEpoch(), view.currentEpoch()}) {
+            if (HexFormat.fromHexDigits(id, SHARD_AT, EPOCH_AT) == shardDigits(view, known)) {
+                return (known >>> Integer.SIZE << Integer.SIZE) | HexFormat.fromHexDigitsToLong(id, EPOCH_AT, OFFSET_AT);
+            }
+        }
+        return NO_EPOCH;
+    }
+
+    private static int shardDigits(ClusterView view, long epoch) {
+        int high = (int) (epoch >>> Integer.SIZE);
+        return HexFormat.fromHexDigits(view.myself().shard(), 0, EPOCH_AT - SHARD_AT) ^ (high == 0 ? 0 : 1 + high % SHARD_MASK);
     }
 
     /** The ID of a history that continues no other. */
@@ -109,20 +121,20 @@ public final class HistoryIds implements Supplier<String> {
 
     /** The present config epoch, or the later term that a primary has reserved; {@code NO_EPOCH} outside a cluster. */
     long configEpoch() {
-        NodeView me = myself.get();
-        return me == null ? NO_EPOCH : Math.max(me.configEpoch(), epochOf(present.get()));
+        ClusterView view = cluster.get();
+        return view == null ? NO_EPOCH : Math.max(view.myself().configEpoch(), epochOf(present.get()));
     }
 
     /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */
     String from(long offset, long epoch) {
-        NodeView me = myself.get();
+        ClusterView view = cluster.get();
         String random = names.get();
         // without a branch, the random digits must not look like one
         String start = branch().isEmpty() && random.startsWith(BRANCH_MARK) ? "0" : branch();
         String name = start + random.substring(start.length());
         HexFormat hex = HexFormat.of();
-        return me == null || epoch == NO_EPOCH || epoch > EPOCH_MAX ? name
-                : name.substring(0, SHARD_AT) + me.shard().substring(0, EPOCH_AT - SHARD_AT) + hex.toHexDigits(epoch, OFFSET_AT - EPOCH_AT)
-                        + hex.toHexDigits(offset, DIGITS - OFFSET_AT);
+        return view == null || epoch == NO_EPOCH ? name
+                : name.substring(0, SHARD_AT) + hex.toHexDigits(shardDigits(view, epoch), EPOCH_AT - SHARD_AT)
+                        + hex.toHexDigits(epoch, OFFSET_AT - EPOCH_AT) + hex.toHexDigits(offset, DIGITS - OFFSET_AT);
     }
 }

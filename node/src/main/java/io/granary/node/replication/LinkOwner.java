@@ -1,6 +1,5 @@
 package io.granary.node.replication;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ReceivedFile;
@@ -80,9 +79,6 @@ interface LinkOwner {
 
     /** The complete requests of one socket read were applied. No lock is held. */
     void appliedSome();
-
-    /** The primary has sent the list of replicas whose acknowledgements it counts. */
-    void counted(CountedReplicas replicas);
 
     /** A request of the stream has caused an error. */
     void erred(String command, String error);

@@ -1,6 +1,5 @@
 package io.granary.node.replication;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.node.dispatch.StreamException;
 import io.granary.node.dispatch.StreamFollower;
@@ -167,10 +166,6 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     @Override
     public long asked(Request request) {
         asked = true;
-        CountedReplicas counted = request.count() > 2 ? CountedReplicas.parse(request.toText(2)) : null;
-        if (counted != null) {
-            owner.counted(counted);
-        }
         return 0;
     }
 

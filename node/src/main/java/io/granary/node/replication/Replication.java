@@ -1,7 +1,6 @@
 package io.granary.node.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeId;
@@ -197,11 +196,6 @@ public final class Replication implements AutoCloseable {
         return following == null || contact.linked();
     }
 
-    /** The replicas whose acknowledgements the current or last primary counts; null if it has not told in the last session. */
-    public @Nullable CountedReplicas counted() {
-        return contact.counted();
-    }
-
     /** Sets whether this node writes the files of an orderly shutdown. */
     public void ending(boolean on) {
         ending = on;
@@ -225,15 +219,12 @@ public final class Replication implements AutoCloseable {
 
     /** Whether this replica knows that its primary has a write quorum. */
     public boolean knowsInSyncSet() {
-        return inSync.latest() != null || counted() != null;
+        return inSync.latest() != null;
     }
 
-    /** Whether this replica knows that it counts for the write quorum. A logged set must be of this config epoch, or of a later one. */
-    public boolean isInSyncSet(long sinceEpoch) {
-        NodeId me = new NodeId(nodeId());
-        CountedReplicas counted = counted();
-        return (inSync.isInSync(me) && linked())
-                || (counted != null && counted.nodes().contains(me) && counted.configEpoch() >= sinceEpoch);
+    /** Whether this replica knows that it counts for the write quorum. */
+    public boolean isInSyncSet() {
+        return inSync.isInSync(new NodeId(nodeId())) && linked();
     }
 
     /** The ID of this node; empty outside a cluster. */
@@ -590,21 +581,9 @@ public final class Replication implements AutoCloseable {
         return following != null && by.session().equals(contact.session());
     }
 
-    synchronized void replacing(ReplicationClient by) {
-        if (isOfThisSession(by)) {
-            contact.replacing();
-        }
-    }
-
     synchronized void loaded(ReplicationClient by, long silentMs) {
         if (isOfThisSession(by)) {
             contact.loaded(silentMs);
-        }
-    }
-
-    synchronized void counted(ReplicationClient by, CountedReplicas replicas) {
-        if (isOfThisSession(by)) {
-            contact.told(replicas);
         }
     }
 

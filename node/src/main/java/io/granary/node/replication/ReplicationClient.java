@@ -1,6 +1,5 @@
 package io.granary.node.replication;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
@@ -71,7 +70,7 @@ final class ReplicationClient implements LinkOwner {
     /**
      * @param nodeId the node ID of the primary, or null
      * @param takesOver whether the other node is asked to become the primary first
-     * @param session a random ID, by which the primary tells this session from an earlier one
+     * @param session a random ID, which stays the same while this process follows the same primary
      */
     ReplicationClient(
             Replication replication, Dataset dataset, String host, int port, @Nullable String nodeId, boolean takesOver,
@@ -338,7 +337,6 @@ final class ReplicationClient implements LinkOwner {
 
     @Override
     public boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync place) {
-        replication.replacing(this);
         boolean claimed = dataset.claim(() -> current(by), file, content, place);
         if (claimed) {
             hasCopy(by);
@@ -429,11 +427,6 @@ final class ReplicationClient implements LinkOwner {
     @Override
     public void appliedSome() {
         dataset.history().wake();
-    }
-
-    @Override
-    public void counted(CountedReplicas replicas) {
-        replication.counted(this, replicas);
     }
 
     @Override

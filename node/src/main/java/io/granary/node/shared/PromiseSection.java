@@ -40,7 +40,7 @@ public record PromiseSection(
                 .field("aof_fsync", fsync());
         ClusterView view = cluster.viewIfPresent();
         if (view != null && replication.isReplica()) {
-            out.field("write_quorum_counted", replication.isInSyncSet(0));
+            out.field("write_quorum_counted", replication.isInSyncSet());
         }
     }
 

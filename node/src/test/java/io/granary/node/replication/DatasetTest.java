@@ -2,7 +2,7 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.gossip.NodeView;
+import io.granary.gossip.ClusterView;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.kit.TestFaults;
@@ -40,8 +40,8 @@ class DatasetTest {
     private final List<String> told = new ArrayList<>();
     private int names;
     /** Null outside a cluster. */
-    private NodeView myself;
-    private final HistoryIds ids = new HistoryIds(this::name, () -> myself, () -> history.ids().id());
+    private ClusterView cluster;
+    private final HistoryIds ids = new HistoryIds(this::name, () -> cluster, () -> history.ids().id());
     private final Dataset dataset =
             new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent(),
                     TestFaults.threads()), ids, Clock.SYSTEM, NodeLog.silent());
@@ -161,7 +161,7 @@ class DatasetTest {
 
     @Test
     void eachElectionBeginsAHistoryInItsEpoch() {
-        myself = HistoryIdsTest.primary("a", 1);
+        cluster = HistoryIdsTest.primary("a", 1);
         dataset.restore(FILE, true);
         dataset.promoted(5);
         String promoted = history.ids().id();
@@ -174,7 +174,7 @@ class DatasetTest {
 
     @Test
     void oldFilesKeepTheirEpochUntilThePrimaryServesThem() {
-        myself = HistoryIdsTest.primary("a", 7);
+        cluster = HistoryIdsTest.primary("a", 7);
         ReplicationPoint file = new ReplicationPoint(ids.from(500, 3), 1000, 0);
         dataset.startedBehind();
         dataset.replay(FILE.id(), file.offset());
@@ -188,14 +188,14 @@ class DatasetTest {
 
     @Test
     void wholeFilesContinueInThePresentEpoch() {
-        myself = HistoryIdsTest.primary("a", 7);
+        cluster = HistoryIdsTest.primary("a", 7);
         dataset.restore(new ReplicationPoint(ids.from(500, 3), 1000, 0), false);
         assertThat(epoch()).isEqualTo(7);
     }
 
     @Test
     void aReplicaThatLeavesItsHistoryKeepsTheEpochOfItsData() {
-        myself = HistoryIdsTest.primary("a", 7);
+        cluster = HistoryIdsTest.primary("a", 7);
         condition.replica(true);
         String id = ids.from(500, 3);
         dataset.restore(new ReplicationPoint(id, 1000, 0), true);

@@ -4,7 +4,6 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.Duplicate;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
-import io.granary.gossip.WriteQuorum;
 import io.granary.slots.command.CommandException;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -34,9 +33,9 @@ public final class DuplicateReplicas {
 
     /** Another address than on the bus proves nothing by itself, because a network may translate addresses. */
     void requireOriginal(@Nullable InetAddress host, ReplicaCapabilities terms) {
-        WriteQuorum.Follower identity = terms.identity();
+        NodeId identity = terms.identity();
         ClusterView cluster = view.get();
-        NodeView member = identity == null || cluster == null ? null : cluster.node(identity.node());
+        NodeView member = identity == null || cluster == null ? null : cluster.node(identity);
         if (member == null || host == null) {
             return;
         }
@@ -53,8 +52,8 @@ public final class DuplicateReplicas {
 
     private boolean isLinkedElsewhere(NodeId member, InetAddress host, int port) {
         return replicas.links().stream().anyMatch(link -> {
-            WriteQuorum.Follower identity = link.identity();
-            return identity != null && identity.node().equals(member) && link.isOnline() && link.lagSeconds() < SILENT_SECONDS
+            NodeId identity = link.identity();
+            return identity != null && identity.equals(member) && link.isOnline() && link.lagSeconds() < SILENT_SECONDS
                     && !link.isFrom(host, port);
         });
     }

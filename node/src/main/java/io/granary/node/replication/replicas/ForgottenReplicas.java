@@ -1,7 +1,7 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.NodeId;
 import io.granary.node.network.PeerRefusal;
 import io.granary.node.replication.Dataset;
 import io.granary.node.replication.HistoryIds;
@@ -35,7 +35,7 @@ public final class ForgottenReplicas {
      * other cases an election or the wait of a start has given these writes up. An operator promotes a refused node, or resets it.
      */
     void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
-        WriteQuorum.Follower replica = terms.identity();
+        NodeId replica = terms.identity();
         ClusterView cluster = view.get();
         // a replica that asks for a full sync has found its data to be wrong
         if (replica == null || cluster == null || !terms.keepsData() || next < 0 || history.ids().includes(historyId, next)) {
@@ -43,7 +43,7 @@ public final class ForgottenReplicas {
         }
         // such a primary has waited for no replica at its start, and has no file that could name its branch
         boolean blank = !history.hasHistory() && cluster.slotsOf(cluster.myself()).isEmpty();
-        if (blank || cluster.node(replica.node()) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
+        if (blank || cluster.node(replica) == null || !dataset.branch().equals(HistoryIds.branchOf(historyId))) {
             throw new CommandException(PeerRefusal.LATER_WRITES_ERROR);
         }
     }

@@ -1,9 +1,7 @@
 package io.granary.node.replication.replicas;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicaPriority;
-import io.granary.gossip.WriteQuorum;
 import io.granary.node.config.CodecSettings;
 import io.granary.node.replication.Handshake;
 import io.granary.node.snapshot.RdbForm;
@@ -48,7 +46,7 @@ final class ReplicaCapabilities {
     private volatile long expansionLimit;
     private volatile long diskStallMs;
     private volatile int priority = ReplicaPriority.DEFAULT;
-    private volatile WriteQuorum.@Nullable Follower identity;
+    private volatile @Nullable NodeId identity;
 
     /** The address that the replica has announced; empty if it has announced none. */
     String address() {
@@ -111,16 +109,14 @@ final class ReplicaCapabilities {
         }
     }
 
-    /** Parses the ID of a node, a colon, and the ID of its session. Returns null for any other text. */
-    private static WriteQuorum.@Nullable Follower identity(String text) {
-        int colon = text.indexOf(':');
-        boolean valid = colon == NodeId.LENGTH && NodeId.isValid(text.substring(0, colon))
-                && CountedReplicas.isSession(text.substring(colon + 1));
-        return valid ? new WriteQuorum.Follower(new NodeId(text.substring(0, colon)), text.substring(colon + 1)) : null;
+    /** Parses the ID of a node, a colon, and a session, which only a primary of release 0.6 needs. Returns null for any other text. */
+    private static @Nullable NodeId identity(String text) {
+        boolean valid = text.indexOf(':') == NodeId.LENGTH && NodeId.isValid(text.substring(0, NodeId.LENGTH));
+        return valid ? new NodeId(text.substring(0, NodeId.LENGTH)) : null;
     }
 
-    /** The node ID of the replica and its session; null if it has not told them. */
-    WriteQuorum.@Nullable Follower identity() {
+    /** The node ID of the replica; null if it has not told it. */
+    @Nullable NodeId identity() {
         return identity;
     }
 

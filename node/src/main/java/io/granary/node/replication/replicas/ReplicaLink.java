@@ -1,6 +1,6 @@
 package io.granary.node.replication.replicas;
 
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.NodeId;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ClientText;
 import io.granary.node.client.ClientThread;
@@ -194,7 +194,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     /** The node ID of the replica and its session; null if it has not told them. */
-    public WriteQuorum.@Nullable Follower identity() {
+    public @Nullable NodeId identity() {
         return terms.identity();
     }
 
@@ -204,9 +204,9 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
 
     /** Whether both replicas have told the same node ID. Only Granary tells it, and only in a cluster. */
     boolean isOfSameNode(ReplicaLink other) {
-        WriteQuorum.Follower mine = identity();
-        WriteQuorum.Follower its = other.identity();
-        return mine != null && its != null && mine.node().equals(its.node());
+        NodeId mine = identity();
+        NodeId its = other.identity();
+        return mine != null && its != null && mine.equals(its);
     }
 
     @Override

@@ -1,8 +1,7 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.CountedReplicas;
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.NodeId;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
@@ -63,11 +62,9 @@ public final class Replicas {
      * What {@code cluster-write-quorum} needs.
      *
      * @param view the cluster; null outside of a cluster
-     * @param before the replicas that counted for the primary that this node has succeeded, or null
      * @param gate holds back the replies to writes
      */
-    public record Quorum(
-            Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before, Supplier<ReplyGate> gate) {}
+    public record Quorum(Supplier<@Nullable ClusterView> view, Supplier<ReplyGate> gate) {}
 
     public Replicas(
             ReplicationLog history, Snapshots snapshots, Spools spools, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
@@ -87,7 +84,7 @@ public final class Replicas {
         acknowledgements = new Acknowledgements(links::replicas, history::offset, requests, this::wake, clock);
         good = new GoodReplicas(links::replicas, settings, condition, clock);
         quorum = new WriteQuorumGate(
-                parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
+                parts.view(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
                 history, condition, parts.gate(), good, clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
@@ -143,10 +140,10 @@ public final class Replicas {
     }
 
     public ReplicaFitness fitness(ReplicaLink link) {
-        WriteQuorum.Follower identity = link.identity();
+        NodeId identity = link.identity();
         ClusterView cluster = view.get();
         return new ReplicaFitness(
-                identity == null || cluster == null ? null : cluster.node(identity.node()), link.maxMemory(), link.terms().diskStallMs(),
+                identity == null || cluster == null ? null : cluster.node(identity), link.maxMemory(), link.terms().diskStallMs(),
                 link.terms().priority());
     }
 

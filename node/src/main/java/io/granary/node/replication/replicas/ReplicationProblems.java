@@ -31,7 +31,6 @@ public final class ReplicationProblems implements ProblemSource {
     private final ReplyGate gate;
     private final ReplicationLog history;
     private final Supplier<@Nullable ClusterView> cluster;
-    private final Supplier<String> exclusionHindrance;
     private final Replication replication;
     private final Replicas replicas;
     private final NodeCondition condition;
@@ -40,18 +39,14 @@ public final class ReplicationProblems implements ProblemSource {
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    /**
-     * @param cluster gives null outside a cluster
-     * @param exclusionHindrance why the cluster excludes no replica, or empty
-     */
+    /** @param cluster gives null outside a cluster */
     public ReplicationProblems(
             Replication replication, Replicas replicas, ReplyGate gate, Supplier<@Nullable ClusterView> cluster,
-            Supplier<String> exclusionHindrance, NodeCondition condition, Keyspace keyspace, Configuration configuration) {
+            NodeCondition condition, Keyspace keyspace, Configuration configuration) {
         this.replication = replication;
         this.replicas = replicas;
         this.gate = gate;
         this.cluster = cluster;
-        this.exclusionHindrance = exclusionHindrance;
         this.condition = condition;
         this.keyspace = keyspace;
         history = replicas.history();
@@ -90,11 +85,9 @@ public final class ReplicationProblems implements ProblemSource {
             boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
                     : shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
-            String refusal = exclusionHindrance.get();
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
                     ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
-                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)"
-                            + (refusal.isEmpty() ? "" : ". It excludes no replica, because " + refusal)).with(silent));
+                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
         } else if (view != null && replicas.quorum().isActive() && !replicas.quorum().delaysReplies()) {
             oneCopy(report, view);
         }

@@ -1,8 +1,6 @@
 package io.granary.node.replication.replicas;
 
-import io.granary.gossip.CountedReplicas;
 import io.granary.node.replication.ReplicationLog;
-import io.granary.resp.RequestEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -48,11 +46,6 @@ final class StreamRequests {
     /** Asks the replicas to acknowledge their offsets at once. Returns false if nothing may be appended now. */
     boolean askForAcknowledgements() {
         return ask(GETACK, false);
-    }
-
-    /** Tells the replicas whose acknowledgements count, and asks for them. Returns false if nothing may be appended now. */
-    boolean count(CountedReplicas counted) {
-        return ask(RequestEncoder.encode("REPLCONF", "GETACK", counted.text()), false);
     }
 
     /**

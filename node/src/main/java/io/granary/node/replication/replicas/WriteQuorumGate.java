@@ -1,7 +1,6 @@
 package io.granary.node.replication.replicas;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
 import io.granary.gossip.LogPosition;
@@ -9,7 +8,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.WriteQuorum;
-import io.granary.gossip.machine.QuorumRules;
+import io.granary.gossip.insync.StoredQuorum;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.ChangeListener;
@@ -20,9 +19,10 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the reply gate the offset up to which enough replicas have the log ({@link WriteQuorum}), while this node is a primary with
+ * Tells the reply gate the offset up to which enough replicas have the log ({@link StoredQuorum}), while this node is a primary with
  * {@code cluster-write-quorum}. If the replicas make no progress, writes are refused.
  *
  * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica says in its acknowledgements
@@ -58,7 +58,6 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     public record Shortfall(List<String> silent, boolean unconfirmed, boolean refusing) {}
 
     private final Supplier<@Nullable ClusterView> view;
-    private final Supplier<@Nullable CountedReplicas> before;
     private final Supplier<ReplicaLink[]> replicas;
     private final StreamRequests stream;
     private final QuorumQuestions questions;
@@ -86,7 +85,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     /** Guards the fields that follow. */
     private final Object lock = new Object();
-    private QuorumRules quorum = new QuorumRules(this, null, null);
+    private StoredQuorum quorum = new StoredQuorum(this, null);
 
     /** Whether the gate was not told the last offset, because the nodes file still says that each write is synced. */
     private boolean withheld;
@@ -105,20 +104,14 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Also false while no replica counts. */
     private volatile boolean delaysReplies;
     private volatile int counted;
-    private volatile long silentEpoch = ReplicationStatus.NO_EPOCH;
     private volatile @Nullable Shortfall shortfall;
 
-    /**
-     * @param view null outside of a cluster
-     * @param before the replicas that counted for the primary that this node has succeeded, or null
-     */
+    /** @param view null outside of a cluster */
     WriteQuorumGate(
-            Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before,
-            Supplier<ReplicaLink[]> replicas, StreamRequests stream, QuorumQuestions questions,
+            Supplier<@Nullable ClusterView> view, Supplier<ReplicaLink[]> replicas, StreamRequests stream, QuorumQuestions questions,
             ReplicationLog history, NodeCondition condition, Supplier<ReplyGate> gate, GoodReplicas good,
             Clock clock, NodeLog log, Configuration configuration) {
         this.view = view;
-        this.before = before;
         this.replicas = replicas;
         this.stream = stream;
         this.questions = questions;
@@ -197,27 +190,11 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         return counted;
     }
 
-    /** {@link QuorumRules#silentEpoch}, as of the last {@link #look}. */
-    public long silentEpoch() {
-        return silentEpoch;
-    }
-
-    /** See {@link QuorumRules#epochConfirmed}. */
-    public void epochConfirmed(long epoch) {
-        synchronized (lock) {
-            ClusterView now = view.get();
-            if (active && now != null && now.myself().isPrimary()) {
-                quorum.epochConfirmed(now, epoch);
-                look();
-            }
-        }
-    }
-
     /** The host of a node has begun or ceased to refuse connections. */
     public void refuses(NodeId node, boolean on) {
         synchronized (lock) {
             silence.refuses(node, on);
-            if (active && quorum.counts(node)) {
+            if (active && quorum.awaits(node)) {
                 look();
             }
         }
@@ -276,7 +253,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 return;
             }
             if (!active) {
-                quorum = new QuorumRules(this, predecessor, before.get());
+                quorum = new StoredQuorum(this, predecessor);
                 stuck = false;
                 holding = false;
                 active = true;
@@ -291,8 +268,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 reached(quorum.reached());
             }
             counted = quorum.counted();
-            silentEpoch = quorum.silentEpoch();
-            silence.takeUncounted(quorum::counts).forEach(replica -> log.warning(
+            silence.takeUncounted(quorum::awaits).forEach(replica -> log.warning(
                     "Going on without the silent replica " + replica + " until it is in sync again"));
             questions.waiting();
             complain();
@@ -314,7 +290,6 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             reached(Long.MAX_VALUE);
             silence.forget();
             counted = 0;
-            silentEpoch = ReplicationStatus.NO_EPOCH;
             shortfall = null;
             lacks(false);
         }
@@ -372,10 +347,10 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     // ---- what the quorum asks
 
     @Override
-    public List<WriteQuorum.Follower> followers() {
-        List<WriteQuorum.Follower> followers = new ArrayList<>();
+    public Set<NodeId> followers() {
+        Set<NodeId> followers = new HashSet<>();
         for (ReplicaLink each : replicas.get()) {
-            WriteQuorum.Follower identity = each.identity();
+            NodeId identity = each.identity();
             if (identity != null && each.isOnline()) {
                 followers.add(identity);
             }
@@ -392,8 +367,8 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Null if the replica is not online. */
     private @Nullable ReplicaLink link(NodeId replica) {
         for (ReplicaLink each : replicas.get()) {
-            WriteQuorum.Follower identity = each.identity();
-            if (identity != null && identity.node().equals(replica) && each.isOnline()) {
+            NodeId identity = each.identity();
+            if (replica.equals(identity) && each.isOnline()) {
                 return each;
             }
         }
@@ -446,11 +421,6 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     @Override
     public void submit(Input input) {
         machine.accept(input);
-    }
-
-    @Override
-    public boolean tell(CountedReplicas counted) {
-        return stream.count(counted);
     }
 
     @Override

@@ -22,7 +22,7 @@ final class ReceivedLog implements AutoCloseable {
     private static final int READ_BYTES_MAX = 128 * 1024;
     private static final String PREFIX = "log-";
     private static final byte[] PING = RequestEncoder.encode("PING");
-    /** The argument of GETACK may name the counted replicas of a primary. This is enough for a dozen of them. */
+    /** Up to release 0.6, the argument of GETACK may name the in-sync replicas. This is enough for a dozen of them. */
     private static final int ARGUMENT_BYTES_MAX = 1024;
     private static final int LINE_END_BYTES = 2;
 

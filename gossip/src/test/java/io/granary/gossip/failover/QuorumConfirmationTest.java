@@ -4,24 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.GossipSettings;
+import io.granary.gossip.InSyncRecord;
+import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
+import io.granary.gossip.LogPosition;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
-import io.granary.gossip.state.KnownOwners;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** When a primary may take the voters' answers as their consent to an exclusion. It already has an epoch without the silent replica. */
-final class ExclusionTest {
+/** When the answers of the voters confirm a decision of a primary. Here the decision is an in-sync record. */
+final class QuorumConfirmationTest {
 
     private static final long EPOCH = 50;
-    private static final Output CONFIRMED = new Output.EpochConfirmed(EPOCH);
 
     private final Subject primary = Subject.fresh();
     private final List<Peer> voters = new ArrayList<>();
@@ -30,65 +35,37 @@ final class ExclusionTest {
     @Test
     void oneAnswerOfAMajorityIsEnoughInASmallCluster() {
         start(2);
-        wantExclusion();
-        assertThat(primary.outputs).doesNotContain(CONFIRMED);
+        propose();
+        assertThat(isStored()).isFalse();
 
         confirm(0);
-        assertThat(primary.outputs).contains(CONFIRMED);
+        assertThat(isStored()).isTrue();
     }
 
     /** The first voter may have been replaced before the second one has answered. */
     @Test
     void theSameMajorityOfFiveHasToAnswerTwice() {
         start(4);
-        wantExclusion();
+        propose();
 
         confirm(0, 1);
         confirm(1, 2);
-        assertThat(primary.outputs).doesNotContain(CONFIRMED);
+        assertThat(isStored()).isFalse();
 
         confirm(1, 2);
-        assertThat(primary.outputs).contains(CONFIRMED);
+        assertThat(isStored()).isTrue();
     }
 
     /** In a large cluster, the fastest majority is hardly ever the same twice in a row. */
     @Test
     void theTwoAnswersOfAVoterNeedNotFollowEachOther() {
         start(4);
-        wantExclusion();
+        propose();
 
         confirm(0, 1);
         confirm(2, 3);
         confirm(0, 3);
-        assertThat(primary.outputs).contains(CONFIRMED);
-    }
-
-    @Test
-    void aNodeOfAnEarlierReleasePreventsTheExclusionUntilItIsUpgraded() {
-        start(2);
-        Peer old = voters.get(1);
-        speak(old, 0);
-        wantExclusion();
-        assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(ping -> ping.header().requireStamp().sure());
-        assertThat(primary.gossip.hindrances().exclusion()).contains(old.id.hex(), "an earlier release");
-
-        speak(old, BusHeader.TELLS_ALL_OWNERS);
-        primary.pass(100);
-        confirm(0);
-        assertThat(primary.outputs).contains(CONFIRMED);
-        assertThat(primary.gossip.hindrances().exclusion()).isEmpty();
-    }
-
-    @Test
-    void aLargeClusterWhoseVotersDoNotCompareOwnersExcludesNoReplica() {
-        start(2);
-        for (int slot = 3; slot <= KnownOwners.ALL_TOLD_MOST; slot++) {
-            addVoter(slot);
-        }
-        wantExclusion();
-
-        assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(ping -> ping.header().requireStamp().sure());
-        assertThat(primary.gossip.hindrances().exclusion()).contains("an earlier release");
+        assertThat(isStored()).isTrue();
     }
 
     /** Here the subject is a voter. A crash after an earlier answer would let it vote for the excluded replica. */
@@ -124,20 +101,24 @@ final class ExclusionTest {
         voter.slots = SlotSet.of(IntStream.of(slot));
         voter.configEpoch = slot;
         voter.currentEpoch = EPOCH;
-        speak(voter, BusHeader.TELLS_ALL_OWNERS);
+        voter.messageFlags = BusHeader.STORES_RECORDS;
+        voter.stamp = new BusHeader.Stamp(1, ++sequence);
+        voter.ping();
         voters.add(voter);
     }
 
-    private void speak(Peer peer, int messageFlags) {
-        peer.messageFlags = messageFlags;
-        peer.stamp = new BusHeader.Stamp(1, ++sequence);
-        peer.ping();
+    private void propose() {
+        primary.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
+                .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, true, ""))));
+        primary.outputs.clear();
+        primary.give(new Input.Replicated(new ReplicationStatus(1, 0, true, true)));
+        Set<NodeId> alone = Set.of(primary.gossip.myself());
+        primary.give(new Input.Proposed(new InSyncRecord(primary.view.myself().shard(), 0, 1, alone, alone, LogPosition.NONE)));
     }
 
-    private void wantExclusion() {
-        primary.outputs.clear();
-        primary.give(new Input.Replicated(new ReplicationStatus(1, ReplicationStatus.NO_EPOCH, 0, true, true, null, EPOCH - 1)));
-        primary.pass(100);
+    private boolean isStored() {
+        return primary.outputs.stream()
+                .anyMatch(output -> output instanceof Output.InSyncChanged(InSyncState state) && state.mandate().stored() != null);
     }
 
     /** Some voters answer the last question. */

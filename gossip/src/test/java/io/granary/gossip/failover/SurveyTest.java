@@ -2,14 +2,15 @@ package io.granary.gossip.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
-import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.GossipSettings;
+import io.granary.gossip.InSyncRecord;
 import io.granary.gossip.Input;
+import io.granary.gossip.Intact;
+import io.granary.gossip.LogPosition;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
@@ -22,11 +23,13 @@ import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Elections in a shard whose primary waits for a majority before it acknowledges writes. The subject is one of its replicas. */
-final class CompletenessTest {
+final class SurveyTest {
 
     private static final long EPOCH = 7;
 
@@ -47,7 +50,7 @@ final class CompletenessTest {
         for (Peer peer : List.of(primary, second, third)) {
             peer.configEpoch = epoch++;
             peer.currentEpoch = 10;
-            stamp(peer, 0, false);
+            stamp(peer, 0);
             peer.ping();
         }
         assertEquals("OK", subject.ask(new OperatorRequest.Replicate(primary.id.hex(), false)));
@@ -56,19 +59,33 @@ final class CompletenessTest {
         sibling.configEpoch = primary.configEpoch;
         sibling.currentEpoch = 10;
         sibling.offset = 50;
-        stamp(sibling, 0, true);
+        stamp(sibling, 0);
         sibling.ping();
         subject.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
                 .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, true, ""))));
     }
 
-    private void stamp(Peer peer, long answered, boolean counted) {
-        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, 0, false, false, false, counted);
+    private void stamp(Peer peer, long answered) {
+        peer.messageFlags = BusHeader.STORES_RECORDS;
+        peer.stamp = new BusHeader.Stamp(peer.busPort, ++sequence, answered, 0, false, false, false);
     }
 
-    private void replicated(long epoch, NodeId... counted) {
-        subject.give(new Input.Replicated(
-                new ReplicationStatus(100, 0, 0, true, true, new CountedReplicas(epoch, Set.of(counted), Set.of()))));
+    /** The subject is intact, and learns that the set has the primary and these replicas. */
+    private void replicated(NodeId... replicas) {
+        subject.give(new Input.Replicated(new ReplicationStatus(100, EPOCH, 0, true, true)));
+        Set<NodeId> set = Stream.concat(Stream.of(primary.id), Stream.of(replicas)).collect(Collectors.toSet());
+        InSyncRecord record = new InSyncRecord(shard(), EPOCH, 1, Set.of(primary.id, me(), sibling.id), set, new LogPosition(EPOCH, 10));
+        stamp(primary, 1);
+        primary.heartbeat(primary.ourLink, MessageType.PONG, List.of(), List.of(record, copy(100, Intact.YES)));
+        answers(50, 0, Intact.YES);
+    }
+
+    private String shard() {
+        return subject.view.myself().shard();
+    }
+
+    private PingExtension copy(long offset, Intact intact) {
+        return new PingExtension.Copy(shard(), new LogPosition(EPOCH, offset), intact);
     }
 
     private NodeId me() {
@@ -78,13 +95,13 @@ final class CompletenessTest {
     /** The primary fails, and both voters vote for the subject if it asks them. */
     private void isElected() {
         subject.outputs.clear();
-        stamp(second, 0, false);
+        stamp(second, 0);
         second.send(second.link, new BusMessage.Fail(second.header(), primary.id));
         subject.pass(200);
         List<BusMessage.FailoverAuthRequest> requests = subject.sent(BusMessage.FailoverAuthRequest.class);
         for (Peer voter : requests.isEmpty() ? List.<Peer>of() : List.of(second, third)) {
             voter.currentEpoch = requests.getLast().header().currentEpoch();
-            stamp(voter, 0, false);
+            stamp(voter, 0);
             voter.send(voter.link, new BusMessage.FailoverAuthAck(voter.header()));
         }
     }
@@ -100,124 +117,111 @@ final class CompletenessTest {
                 .mapToLong(output -> ((Output.Send) output).message().header().stamp().sequence()).max().orElse(0);
     }
 
-    private void answers(long offset, long ping, boolean counted) {
+    private void answers(long offset, long ping, Intact intact) {
         sibling.offset = offset;
-        stamp(sibling, ping, counted);
-        sibling.pong();
+        stamp(sibling, ping);
+        sibling.heartbeat(sibling.ourLink, MessageType.PONG, List.of(), List.of(copy(offset, intact)));
     }
 
     @Test
     void theOnlyReplicaThatCountsHasAllAcknowledgedWrites() {
-        replicated(EPOCH, me());
+        replicated(me());
         isElected();
         assertTrue(leads());
     }
 
     @Test
     void oneOfTwoLeadsWhenTheOtherHasSaidBehindTheVotesThatItHasNoMore() {
-        replicated(EPOCH, me(), sibling.id);
+        replicated(me(), sibling.id);
         subject.outputs.clear();
         isElected();
         assertFalse(leads());
         long before = asked();
         subject.outputs.clear();
         subject.pass(100);
-        answers(100, before, true);
+        answers(100, before, Intact.YES);
         assertTrue(leads());
     }
 
     @Test
     void anAnswerFromBeforeTheVotesDoesNotCount() {
-        replicated(EPOCH, me(), sibling.id);
+        replicated(me(), sibling.id);
         subject.outputs.clear();
         subject.pass(1000);
         long early = asked();
         assertTrue(early > 0);
         isElected();
-        answers(100, early, true);
+        answers(100, early, Intact.YES);
         assertFalse(leads());
     }
 
     @Test
     void aReplicaThatHasLessThanAnotherDoesNotLead() {
-        replicated(EPOCH, me(), sibling.id);
+        replicated(me(), sibling.id);
         isElected();
-        answers(101, asked(), true);
+        answers(101, asked(), Intact.YES);
         assertFalse(leads());
     }
 
     @Test
     void theWordOfAReplicaThatHasStartedAgainDoesNotCount() {
-        replicated(EPOCH, me(), sibling.id);
+        replicated(me(), sibling.id);
         isElected();
-        answers(0, asked(), false);
+        answers(0, asked(), Intact.NO);
         assertFalse(leads());
     }
 
     @Test
     void aReplicaThatDoesNotCountDoesNotStand() {
-        replicated(EPOCH, sibling.id);
+        replicated();
         isElected();
         assertTrue(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
     }
 
     @Test
     void aReplicaThatDoesNotCountLeadsWhenItsPrimaryHasLostMoreThanItLacks() {
-        replicated(EPOCH);
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
-        primary.ping();
+        replicated();
+        primaryIsBehind(0);
         isElected();
         assertFalse(leads(), "the sibling may have counted since");
-        answers(50, asked(), false);
+        answers(50, asked(), Intact.NO);
         assertFalse(leads(), "the primary may have served since");
-        primaryIsStillBehind();
+        primaryIsBehind(asked());
         assertTrue(leads());
     }
 
     @Test
     void aCandidateWaitsForAnUnknownMemberThatItsPrimaryNames() {
-        replicated(EPOCH);
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
-        primary.ping();
+        replicated();
+        primaryIsBehind(0);
         isElected();
         primary.heartbeat(primary.link, MessageType.PONG, List.of(), List.of(new PingExtension.ShardMember(new NodeId("e".repeat(40)))));
-        answers(50, asked(), false);
-        primaryIsStillBehind();
+        answers(50, asked(), Intact.NO);
+        primaryIsBehind(asked());
         assertFalse(leads());
     }
 
-    private void primaryIsStillBehind() {
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, asked(), 0, false, true, false, false);
-        primary.pong();
-    }
-
-    /** Release 0.4 still says that it counts when it has dropped its data for a full sync. */
-    @Test
-    void theWordOfAReplicaWithoutDataDoesNotCount() {
-        replicated(EPOCH, me(), sibling.id);
-        isElected();
-        answers(0, asked(), true);
-        assertFalse(leads());
+    private void primaryIsBehind(long ping) {
+        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, ping, 0, false, true, false);
+        primary.heartbeat(primary.ourLink, MessageType.PONG, List.of(), List.of(copy(0, Intact.NO)));
     }
 
     @Test
     void aReplicaThatDoesNotCountLeavesTheLeadToOneThatDoes() {
-        replicated(EPOCH, sibling.id);
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
-        primary.ping();
+        replicated(sibling.id);
+        primaryIsBehind(0);
         isElected();
-        primaryIsStillBehind();
-        answers(101, asked(), true);
+        primaryIsBehind(asked());
+        answers(101, asked(), Intact.YES);
         assertFalse(leads());
     }
 
     /** The sibling is silent, and the primary has lost its data. */
     private void isAloneWithAPrimaryThatIsBehind() {
-        replicated(EPOCH, me(), sibling.id);
-        primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
-        primary.ping();
+        replicated(me(), sibling.id);
+        primaryIsBehind(0);
         isElected();
-        primaryIsStillBehind();
+        primaryIsBehind(asked());
         assertFalse(leads());
     }
 
@@ -231,7 +235,7 @@ final class CompletenessTest {
         for (int i = 0; i < 5 * seconds && !leads(); i++) {
             subject.pass(200);
             for (Peer voter : List.of(second, third)) {
-                stamp(voter, 0, false);
+                stamp(voter, 0);
                 voter.pong();
             }
             List<Output> outputs = List.copyOf(subject.outputs);
@@ -244,7 +248,7 @@ final class CompletenessTest {
                 } else if (output instanceof Output.Send(long _, BusMessage.FailoverAuthRequest request)) {
                     for (Peer voter : List.of(second, third)) {
                         voter.currentEpoch = request.header().currentEpoch();
-                        stamp(voter, 0, false);
+                        stamp(voter, 0);
                         voter.send(voter.link, new BusMessage.FailoverAuthAck(voter.header()));
                     }
                 }
@@ -272,7 +276,7 @@ final class CompletenessTest {
     /** The log of the subject names this command. */
     @Test
     void anOperatorGivesUpASilentReplica() {
-        replicated(EPOCH, me(), sibling.id);
+        replicated(me(), sibling.id);
         isElected();
         assertTrue(keepsAsking(false, 20).contains("send me CLUSTER FAILOVER FORCE"));
         assertFalse(leads());
@@ -282,31 +286,24 @@ final class CompletenessTest {
     }
 
     @Test
-    void whatAnEarlierTermOfThePrimaryHasToldDoesNotCount() {
-        replicated(EPOCH - 1, me());
+    void aReplicaWithoutARecordLeadsWhenAllNodesHaveAnsweredWithNoMore() {
+        subject.give(new Input.Replicated(new ReplicationStatus(100, EPOCH, 0, true, true)));
+        primaryIsBehind(0);
         isElected();
-        assertTrue(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
+        primaryIsBehind(asked());
+        answers(101, asked(), Intact.NO);
+        assertFalse(leads());
+        answers(100, asked(), Intact.NO);
+        assertTrue(leads());
     }
 
     @Test
-    void aReplicaThatWasToldNothingStandsOnlyWithoutAQuorum() {
+    void aReplicaWithoutARecordStandsOnlyWithoutAQuorum() {
         subject.give(new Input.Replicated(new ReplicationStatus(100, 0, true, true)));
         isElected();
         assertTrue(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
         subject.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)));
         subject.pass(200);
         assertFalse(subject.sent(BusMessage.FailoverAuthRequest.class).isEmpty());
-    }
-
-    @Test
-    void whoCountsIsToldAsText() {
-        CountedReplicas counted = new CountedReplicas(12, Set.of(primary.id, sibling.id), Set.of("w2", "w1"));
-        assertEquals("12:" + "a".repeat(40) + "," + "d".repeat(40) + ":w1,w2", counted.text());
-        assertEquals(counted, CountedReplicas.parse(counted.text()));
-        assertEquals(new CountedReplicas(0, Set.of(), Set.of()), CountedReplicas.parse("0::"));
-        for (String wrong : List.of("*", "", "::", "x::", "1", "1:", "1:abc:", "1::a b", "1::a,", "1:::",
-                "1234567890123456789::", "-1::")) {
-            assertNull(CountedReplicas.parse(wrong), wrong);
-        }
     }
 }
