@@ -8,11 +8,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param latest the latest valid record that this node knows. The voters need not have stored it
  * @param copies what each Granary node of the shard has last said of its data, including this one
+ * @param unreachable on a primary, the nodes of the shard that it does not reach on the bus
  * @param marked whether the nodes file may have {@link Intact.Mark#SYNCED}. Then this node must confirm only writes that are on its disk
  */
-public record InSyncState(@Nullable InSyncRecord latest, Map<NodeId, Intact> copies, boolean marked, Mandate mandate) {
+public record InSyncState(
+        @Nullable InSyncRecord latest, Map<NodeId, Intact> copies, Map<NodeId, Unreachable> unreachable, boolean marked, Mandate mandate) {
 
-    public static final InSyncState NONE = new InSyncState(null, Map.of(), false, Mandate.NONE);
+    public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), false, Mandate.NONE);
 
     /**
      * What the state machine allows a primary with a write quorum.

@@ -33,9 +33,6 @@ public sealed interface Output {
     /** Another node has a new process. If its host has lost its power, connections to the former process may still look open. */
     record Restarted(NodeId node) implements Output {}
 
-    /** The host of another node has begun or ceased to refuse connections. Its process may still run behind a firewall. */
-    record Refuses(NodeId node, boolean on) implements Output {}
-
     /** Delete the keys of slots that this node has lost to another. This always follows the view that names the new owner. */
     record DropKeys(int[] slots) implements Output {}
 

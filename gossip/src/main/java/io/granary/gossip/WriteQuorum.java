@@ -20,16 +20,16 @@ public interface WriteQuorum {
         /** Whether only replicas in another availability zone count. */
         boolean countsOtherZones();
 
-        /** Whether a counted replica seems to have failed, so that it may be excluded. */
+        /** Whether a replica seems to have failed, so that it may be excluded. */
         boolean isSilent(NodeId replica);
+
+        /** Whether a replica has confirmed the log as it was a moment ago, so that writes would not wait long for it. */
+        boolean isCaughtUp(NodeId replica);
 
         /** How many replicas must still count after an exclusion. */
         long fewestCounted();
 
         /** Where the log ends. */
-        long offset();
-
-        /** As {@link #offset}, with the term. */
         LogPosition position();
 
         /** Appends a question for the offsets of the replicas. Returns false if nothing may be written to the log now. */

@@ -43,8 +43,8 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public long offset() {
-        return offset;
+    public boolean isCaughtUp(NodeId replica) {
+        return acknowledged(replica) >= offset && !isSilent(replica);
     }
 
     @Override

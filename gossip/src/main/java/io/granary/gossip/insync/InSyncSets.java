@@ -10,6 +10,7 @@ import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.StoredRecords;
+import io.granary.gossip.Unreachable;
 import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.KnownRecords;
@@ -27,6 +28,7 @@ public final class InSyncSets {
     private final Messages messages;
     private final Integrity integrity;
     private final Leadership leadership;
+    private final UnreachableReplicas unreachable;
     private InSyncState told = InSyncState.NONE;
     private long toldChanges = -1;
 
@@ -35,6 +37,7 @@ public final class InSyncSets {
         this.messages = messages;
         this.integrity = new Integrity(state, messages);
         this.leadership = new Leadership(state, messages, higher);
+        this.unreachable = new UnreachableReplicas(state, messages);
     }
 
     /**
@@ -139,8 +142,10 @@ public final class InSyncSets {
         leadership.proposed(record);
     }
 
-    public void tick() {
+    /** @param renewsLease whether this primary pings the voters regularly */
+    public void tick(boolean renewsLease) {
         leadership.tick();
+        unreachable.tick(renewsLease);
         if (state.records.areUsed()) {
             integrity.tick();
             state.records.dropOrphans();
@@ -160,11 +165,13 @@ public final class InSyncSets {
         leadership.step();
         updateOwnCopy();
         InSyncState.Mandate mandate = leadership.mandate();
-        if (toldChanges == state.changes() && told.marked() == integrity.isMarked() && told.mandate().equals(mandate)) {
+        Map<NodeId, Unreachable> absent = unreachable.all();
+        if (toldChanges == state.changes() && told.marked() == integrity.isMarked() && told.mandate().equals(mandate)
+                && told.unreachable().equals(absent)) {
             return;
         }
         toldChanges = state.changes();
-        InSyncState now = new InSyncState(state.records.own(), copies(), integrity.isMarked(), mandate);
+        InSyncState now = new InSyncState(state.records.own(), copies(), absent, integrity.isMarked(), mandate);
         if (!now.equals(told)) {
             told = now;
             state.out.addLast(new Output.InSyncChanged(now));

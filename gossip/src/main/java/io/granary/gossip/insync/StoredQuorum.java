@@ -6,7 +6,6 @@ import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
 import io.granary.gossip.Intact;
 import io.granary.gossip.LogPosition;
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A TERM begins with such a change, and no write is acknowledged before. Its first entry makes the logs of a majority outrank those of
  * all earlier terms, as the no-op of a new leader in Raft. Only a primary that has had no replica needs no record.
  *
- * <p>THE SET gains each replica that is in sync and intact, and loses the silent ones. Among three or more members it keeps two nodes, as
- * with Kafka's {@code min.insync.replicas=2}: if all replicas fall silent together, the fault is probably on the primary's machine. With
- * {@code cluster-write-quorum zones}, it has only replicas of other zones, and each write needs one.
+ * <p>{@link InSyncPolicy} chooses the set. With {@code cluster-write-quorum zones}, each write also needs a replica in another zone.
  */
 public final class StoredQuorum {
 
@@ -59,7 +55,6 @@ public final class StoredQuorum {
     private boolean recorded;
     private long term = ReplicationStatus.NO_EPOCH;
     private Set<NodeId> elsewhere = Set.of();
-    private long seenOffset = Long.MAX_VALUE;
     private boolean newcomers;
 
     /** The offset that was reported last; -1 if none was. */
@@ -92,7 +87,7 @@ public final class StoredQuorum {
         }
         Set<NodeId> online = around.followers();
         elsewhere = online.stream().filter(view::isInOtherZone).collect(Collectors.toSet());
-        InSyncRecord wanted = choose(view, state, online);
+        InSyncRecord wanted = choose(view, state);
         if (!proposed && (next == null || !hasSameNodes(next, wanted))) {
             next = active && (hasSameNodes(present, wanted) || term == ReplicationStatus.NO_EPOCH) ? null : wanted;
         }
@@ -101,7 +96,6 @@ public final class StoredQuorum {
         setFloor();
         // a replica has no position before the first entry of the log
         newcomers = newcomers && !online.isEmpty() && !around.ask();
-        seenOffset = around.offset();
         acknowledged();
     }
 
@@ -133,50 +127,10 @@ public final class StoredQuorum {
     }
 
     /** The record that this primary wants next, without its floor. */
-    private InSyncRecord choose(ClusterView view, InSyncState state, Set<NodeId> online) {
-        Predicate<NodeId> belongs = node -> belongs(view.node(node), online.contains(node), state.mandate().forced());
-        Predicate<NodeId> mayCount = belongs.and(node -> !around.countsOtherZones() || view.isInOtherZone(node));
-        Predicate<NodeId> lags = node -> around.acknowledged(node) < seenOffset;
-        // no replica can recover before this primary is active
-        Predicate<NodeId> recovers = node -> active && state.copies().get(node) != Intact.YES;
-        Set<NodeId> set = replicas();
-        Set<NodeId> silent = set.stream().filter(around::isSilent).collect(Collectors.toSet());
-        online.stream().filter(lags.or(recovers).negate()).forEach(set::add);
-        set.removeIf(mayCount.negate());
-        Set<NodeId> members = Stream.concat(present.members().stream(), set.stream().filter(online::contains)).filter(belongs)
-                .collect(Collectors.toCollection(HashSet::new));
-        int least = members.size() > 1 || around.countsOtherZones() ? 1 : 0;
-        if (set.size() < least) {
-            members.stream().filter(mayCount).forEach(set::add);
-        }
-        // the first writes wait for a predecessor only if that has kept running
-        drop(set, node -> !active && node.equals(predecessor) && around.acknowledged(node) == 0
-                && (hasFailed(view.node(node)) || state.copies().get(node) != Intact.YES), least);
-        if (set.size() == 1) {
-            // a restarted replica may need long to load a snapshot
-            drop(set, recovers.and(node -> online.contains(node) && around.acknowledged(node) == 0), least);
-        }
-        // if writes would be refused without these replicas, too, they had better remain able to take over
-        drop(set, silent::contains, Math.max(least, around.fewestCounted()));
-        set.add(me);
-        members.addAll(set);
-        return new InSyncRecord(present.shard(), term, present.term() == term ? present.version() + 1 : 1, members, set, NO_FLOOR);
-    }
-
-    /** Whether another node stays a member. Redis and Valkey nodes never do. */
-    private boolean belongs(@Nullable NodeView node, boolean online, boolean forced) {
-        return node != null && !node.id().equals(me) && (online || copies.containsKey(node.id()))
-                && !(forced && (node.is(NodeFlag.PFAIL) || hasFailed(node)));
-    }
-
-    private static boolean hasFailed(@Nullable NodeView node) {
-        return node != null && node.is(NodeFlag.FAIL);
-    }
-
-    private static void drop(Set<NodeId> replicas, Predicate<NodeId> unwanted, long least) {
-        if (replicas.stream().filter(unwanted.negate()).count() >= least) {
-            replicas.removeIf(unwanted);
-        }
+    private InSyncRecord choose(ClusterView view, InSyncState state) {
+        InSyncPolicy.Choice choice = new InSyncPolicy(around, view, state, active).choose(present.members(), replicas(), predecessor);
+        long version = present.term() == term ? present.version() + 1 : 1;
+        return new InSyncRecord(present.shard(), term, version, choice.members(), choice.set(), NO_FLOOR);
     }
 
     private static boolean hasSameNodes(InSyncRecord one, InSyncRecord other) {

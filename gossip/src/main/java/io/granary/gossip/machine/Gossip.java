@@ -423,7 +423,7 @@ public final class Gossip {
         failures.tick();
         recall.tick();
         safety.tick();
-        inSync.tick();
+        inSync.tick(pinging.renewsLease());
         split.tick();
         manual.tick();
         migration.tick();

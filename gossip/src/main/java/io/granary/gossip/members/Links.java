@@ -141,7 +141,7 @@ public final class Links {
         link.localIp = localIp;
         link.order = ++lastOrder;
         Node node = link.peer();
-        refuses(node, false);
+        node.refuses = false;
         retries.remove(node);
         state.changedSoon();
         // The ping is sent at once, because silence proves nothing before a ping is open. If a ping was open when the last link
@@ -179,18 +179,11 @@ public final class Links {
         if (node == null || link.inbound || node.is(NodeFlag.HANDSHAKE)) {
             return null;
         }
-        refuses(node, refused && !link.up);
+        node.refuses = refused && !link.up;
         if (link.up && state.nowMs - link.createdMs > STEADY_MS) {
             connect(node);
         }
         return refused && !link.up && isGone(node) ? node : null;
-    }
-
-    private void refuses(Node node, boolean on) {
-        if (node.refuses != on) {
-            node.refuses = on;
-            state.out.add(new Output.Refuses(node.id, on));
-        }
     }
 
     /** Whether this node has heard a node before, but that node has no connection to it any more. */
@@ -275,7 +268,7 @@ public final class Links {
 
     /** Closes both connections of a node that is being forgotten. */
     void closeAll(Node node) {
-        refuses(node, false);
+        node.refuses = false;
         if (node.link != null) {
             close(node.link);
         }

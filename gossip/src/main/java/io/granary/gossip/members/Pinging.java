@@ -87,7 +87,7 @@ public final class Pinging {
     }
 
     /** Whether this node has to ask the voters for new pledges with the next ticks. */
-    boolean renewsLease() {
+    public boolean renewsLease() {
         return state.myself.ownsSlots() && !leaseMayEnd();
     }
 

@@ -42,7 +42,7 @@ final class StoredQuorumTest {
 
     private InSyncState state() {
         InSyncRecord stored = latest.term() == TERM ? latest : null;
-        return new InSyncState(latest, copies, false, new InSyncState.Mandate(true, TERM, stored, false));
+        return new InSyncState(latest, copies, Map.of(), false, new InSyncState.Mandate(true, TERM, stored, false));
     }
 
     private void inherit(Set<NodeId> members, NodeId... set) {

@@ -133,8 +133,7 @@ public final class Neighbourhood {
                     }
                 }
                 case Output.Promote _, Output.Follow _, Output.PauseWrites _, Output.ResumeWrites _,
-                        Output.AwaitOffset _, Output.Lease _, Output.DataChanged _, Output.Reelected _, Output.Restarted _,
-                        Output.Refuses _ -> { }
+                        Output.AwaitOffset _, Output.Lease _, Output.DataChanged _, Output.Reelected _, Output.Restarted _ -> { }
                 case Output.Answer given -> answer = given;
                 case Output.Log line -> log.add(line.text());
             }

@@ -264,7 +264,7 @@ final class RealPeersTest {
                 }
                 case Output.ResumeWrites _ -> paused = false;
                 case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.DataChanged _, Output.DropKeys _, Output.Reelected _,
-                        Output.Restarted _, Output.Refuses _, Output.Answer _, Output.Log _ -> {}
+                        Output.Restarted _, Output.Answer _, Output.Log _ -> {}
             }
         }
 

@@ -53,7 +53,6 @@ final class SimulatedNode implements Station {
     private final SimulatedReplication replication;
     private final Queue<Runnable> interrupted = new ArrayDeque<>();
     private final Queue<Input> backlog = new ArrayDeque<>();
-    private final Map<NodeId, Boolean> refusals = new HashMap<>();
     private final Map<Long, Consumer<Output.Answer>> questions = new HashMap<>();
     private GossipSettings settings;
     private Fate fate = Fate.KILLED;
@@ -226,7 +225,6 @@ final class SimulatedNode implements Station {
         leaseUsedMs = clockMs();
         leaseNeeded = true;
         tickMs = TICK_MS;
-        refusals.clear();
         inSync = InSyncState.NONE;
         handle(new Input.Started());
         if (content != null) {
@@ -247,10 +245,6 @@ final class SimulatedNode implements Station {
 
     Server server() {
         return server;
-    }
-
-    boolean isRefusedBy(NodeId other) {
-        return refusals.getOrDefault(other, false);
     }
 
     /** Whether the machine needs ticks less often, because the cluster is calm. */
@@ -385,7 +379,6 @@ final class SimulatedNode implements Station {
                 inSync = state;
                 replication.look(view);
             }
-            case Output.Refuses(NodeId other, boolean on) -> refusals.put(other, on);
             case Output.DataChanged(DataChange change) -> {
                 if (change == DataChange.ACCEPTED || change == DataChange.ACCEPTED_ALONE) {
                     replication.serve();

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.Input;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.Unreachable;
 import io.granary.gossip.WriteQuorum;
 import io.granary.gossip.insync.StoredQuorum;
 import java.util.HashMap;
@@ -27,6 +28,8 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     /** After this time without progress, a replica is silent. */
     private long silentMs = Long.MAX_VALUE;
     private long activeSinceMs;
+    /** The end of the log at the last update. */
+    private long seenOffset = Long.MAX_VALUE;
 
     /** The last acknowledged offset of a replica in one session, and when the replica has last advanced or had the whole log. */
     private record Acknowledgement(String session, long offset, long progressMs) {}
@@ -73,6 +76,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
             activeSinceMs = node.clockMs();
         }
         rules.look(view, node.inSync());
+        seenOffset = offset();
     }
 
     /** A replica has fetched new writes. Before that, it had the log up to this offset. */
@@ -124,7 +128,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     public boolean isSilent(NodeId replica) {
         long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
                 .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);
-        return node.clockMs() - progressMs > silentMs || node.isRefusedBy(replica);
+        return node.clockMs() - progressMs > silentMs || node.inSync().unreachable().get(replica) == Unreachable.REFUSES;
+    }
+
+    @Override
+    public boolean isCaughtUp(NodeId replica) {
+        return acknowledged(replica) >= seenOffset && !isSilent(replica);
     }
 
     @Override
@@ -132,8 +141,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
         return 0;
     }
 
-    @Override
-    public long offset() {
+    private long offset() {
         return node.replication().offset();
     }
 

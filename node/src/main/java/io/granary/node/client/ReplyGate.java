@@ -159,6 +159,11 @@ public final class ReplyGate {
         return reason == null ? new Verdict.Wait() : new Verdict.Refuse(reason);
     }
 
+    /** See {@link WriteLease#request}. */
+    public boolean requestLease() {
+        return lease.request();
+    }
+
     /** Whether the lease of a term is valid now. */
     boolean holdsLease(int term) {
         return lease.remainingNanos() > 0 && term == lease.term();
@@ -190,6 +195,7 @@ public final class ReplyGate {
      * loop.
      */
     void waiting() {
+        lease.wake();
         onWaiting.run();
         onWaitingForReplicas.run();
     }

@@ -71,10 +71,17 @@ public final class WriteLease {
      */
     public boolean request() {
         boolean holds = holds(clock.nanos());
-        if (!holds && resting) {
-            onNeeded.run();
+        if (!holds) {
+            wake();
         }
         return holds;
+    }
+
+    /** Makes the cluster renew the lease, if it rests. */
+    void wake() {
+        if (resting) {
+            onNeeded.run();
+        }
     }
 
     /** As {@link #holds}, for a reply that has to be confirmed. */
@@ -165,9 +172,7 @@ public final class WriteLease {
         if (!suspend(session, read)) {
             return false;
         }
-        if (resting) {
-            onNeeded.run();
-        }
+        wake();
         return true;
     }
 

@@ -173,11 +173,6 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void refuses(NodeId node, boolean on) {
-        roles.execute(() -> replicas.quorum().refuses(node, on));
-    }
-
-    @Override
     public void replaced() {
         if (successorLetsWait) {
             successorLetsWait = false;

@@ -499,7 +499,6 @@ public final class GossipDriver {
             case Output.Save save -> store.save(save, this::saved);
             case Output.Publish(ClusterView view) -> publish(view);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
-            case Output.Refuses(NodeId node, boolean on) -> replication.refuses(node, on);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
             case Output.Promote(long epoch) -> promote(epoch);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);

@@ -27,9 +27,6 @@ interface ReplicationOrders {
     /** The in-sync set of this shard, or the rules for it, have changed. {@code machine} takes the resulting inputs, on any thread. */
     void inSyncChanged(InSyncState state, Consumer<Input> machine);
 
-    /** The host of a node has begun or ceased to refuse connections. */
-    void refuses(NodeId node, boolean on);
-
     /** Called after a promotion, when clients see this node as a primary. */
     void promoted();
 

@@ -55,13 +55,7 @@ class LoneReplication implements ReplicationOrders {
     public void reelected(long epoch) {}
 
     @Override
-    public void epochConfirmed(long epoch) {}
-
-    @Override
     public void inSyncChanged(InSyncState state, Consumer<Input> machine) {}
-
-    @Override
-    public void refuses(NodeId node, boolean on) {}
 
     @Override
     public void promoted() {}

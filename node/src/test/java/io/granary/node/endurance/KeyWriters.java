@@ -25,6 +25,7 @@ final class KeyWriters {
     private static final int OLD_KEYS = 20;
     private static final int BURST_MS = 20;
     private static final int REFUSED_MS_MAX = 30_000;
+    private static final int STEADY_MS = 20;
     private static final int TRICKLE_MS_MAX = 200;
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -54,6 +55,11 @@ final class KeyWriters {
     /** Replaces the writers by one for each slot, which writes now and then. */
     void trickle() {
         start(1, () -> Pause.ms(ThreadLocalRandom.current().nextInt(TRICKLE_MS_MAX)));
+    }
+
+    /** Replaces the writers by one for each slot, which never pauses for a whole tick. */
+    void steady() {
+        start(1, () -> Pause.ms(STEADY_MS));
     }
 
     /** An earlier writer may wait for a machine without power, which drivers give up after a while. */

@@ -89,9 +89,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     /** Whether the gate was not told the last offset, because the nodes file still says that each write is synced. */
     private boolean withheld;
-    private final SilentReplicas silence;
-    /** Whether silence counts against a replica now. It does not while this primary is cut off itself, or serves no replica yet. */
-    private boolean excluding;
+    private final ReplicaConfirmations confirmations;
     /** The last primary that this process has followed; null if it has followed none. */
     private @Nullable NodeId predecessor;
     private boolean holding;
@@ -124,7 +122,9 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         this.configuration = configuration;
         patienceMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
-        silence = new SilentReplicas(patienceMs, configuration.flag("cluster-replica-exclusion"), clock);
+        // a primary may get no lease until its first record is stored, and that may need an exclusion
+        confirmations = new ReplicaConfirmations(patienceMs, configuration.flag("cluster-replica-exclusion"),
+                () -> gate.get().requestLease() || inSync.get().mandate().stored() == null, clock);
         ChangeListener changed = () -> {
             configure();
             look();
@@ -190,16 +190,6 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         return counted;
     }
 
-    /** The host of a node has begun or ceased to refuse connections. */
-    public void refuses(NodeId node, boolean on) {
-        synchronized (lock) {
-            silence.refuses(node, on);
-            if (active && quorum.awaits(node)) {
-                look();
-            }
-        }
-    }
-
     /** As of the last {@link #look}; null if enough replicas confirm writes. */
     public @Nullable Shortfall shortfall() {
         return shortfall;
@@ -219,10 +209,10 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 stuck, good.lacksQuorum());
     }
 
-    /** Whether replies have waited for a replica since the last {@link #look}. */
+    /** Whether replies have waited for a replica since the last {@link #look}, or the next one would. */
     boolean isStuck() {
         synchronized (lock) {
-            return active && stuck;
+            return active && (stuck || shortfall != null);
         }
     }
 
@@ -259,20 +249,34 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 active = true;
                 gate.get().onWaitingForReplicas(questions::waiting);
             }
-            excluding = now.ok() && !condition.loading();
-            if (!excluding) {
-                silence.forget();
-            }
-            quorum.look(now, inSync.get());
+            InSyncState state = inSync.get();
+            updateConfirmations(now, state);
+            quorum.look(now, state);
             if (withheld) {
                 reached(quorum.reached());
             }
             counted = quorum.counted();
-            silence.takeUncounted(quorum::awaits).forEach(replica -> log.warning(
+            confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
                     "Going on without the silent replica " + replica + " until it is in sync again"));
             questions.waiting();
             complain();
             shortfall = shortfall(now);
+        }
+    }
+
+    private void updateConfirmations(ClusterView now, InSyncState state) {
+        Set<NodeId> others = followers();
+        others.addAll(state.copies().keySet());
+        others.remove(now.myself().id());
+        long end = stream.offset();
+        confirmations.begin(end, others);
+        // while this primary serves no write, an exclusion would only prevent a failover
+        boolean serves = now.ok() && !condition.loading();
+        for (NodeId replica : others) {
+            ReplicaLink link = link(replica);
+            long offset = link == null ? 0 : link.safeOffset();
+            boolean owes = serves && (link == null || offset < end || link.lagSeconds() >= SILENT_SECONDS);
+            confirmations.update(replica, link != null, offset, owes, state.unreachable().get(replica));
         }
     }
 
@@ -288,7 +292,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             active = false;
             gate.get().onWaitingForReplicas(() -> { });
             reached(Long.MAX_VALUE);
-            silence.forget();
+            confirmations.clear();
             counted = 0;
             shortfall = null;
             lacks(false);
@@ -382,23 +386,17 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     @Override
     public boolean isSilent(NodeId replica) {
-        if (!excluding) {
-            return false;
-        }
-        ReplicaLink link = link(replica);
-        long offset = acknowledged(replica);
-        boolean idle = link != null && offset >= stream.offset() && link.lagSeconds() < SILENT_SECONDS;
-        return silence.isSilent(replica, link != null, offset, idle);
+        return confirmations.isSilent(replica);
+    }
+
+    @Override
+    public boolean isCaughtUp(NodeId replica) {
+        return confirmations.isCaughtUp(replica, acknowledged(replica));
     }
 
     @Override
     public long fewestCounted() {
         return good.wanted();
-    }
-
-    @Override
-    public long offset() {
-        return stream.offset();
     }
 
     @Override

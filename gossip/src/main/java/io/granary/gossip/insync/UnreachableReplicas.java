@@ -1,0 +1,107 @@
+package io.granary.gossip.insync;
+
+import io.granary.gossip.NodeId;
+import io.granary.gossip.Unreachable;
+import io.granary.gossip.failover.Pledges;
+import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Link;
+import io.granary.gossip.state.Messages;
+import io.granary.gossip.state.Node;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The failure detector of a primary with a write quorum for the nodes of its shard. It is much faster than the node timeout, because writes
+ * wait for these nodes. It uses the bus, whose thread no command or disk delays, so a slow replica is never unreachable.
+ *
+ * <p>A primary must not blame a replica for its own isolation. So the detector's clock is the <em>contact time</em>: the latest time since
+ * which a majority of the voters has answered a ping. A gap in the contact does not count as silence. It even extends the limit by its
+ * length, because TCP's retransmission backoff can delay a connection for as long as the outage has lasted.
+ */
+final class UnreachableReplicas {
+
+    private static final long SILENCE_MS = 1000;
+    private static final long PING_MS = 150;
+
+    private static final class Peer {
+        private long heardMs;
+        /** Negative after a gap in the contact. */
+        private long silenceMs;
+        private long refusedMs = Long.MAX_VALUE;
+    }
+
+    private final ClusterState state;
+    private final Messages messages;
+    private final Map<Node, Peer> peers = new LinkedHashMap<>();
+    private long contactMs;
+
+    /** When this primary last had no reason to ping the voters. */
+    private long restedMs;
+
+    UnreachableReplicas(ClusterState state, Messages messages) {
+        this.state = state;
+        this.messages = messages;
+    }
+
+    /** @param renewsLease whether this primary pings the voters regularly. If not, no client waits for a replica */
+    void tick(boolean renewsLease) {
+        peers.keySet().removeIf(node -> !isWatched(node));
+        state.nodes().stream().filter(this::isWatched).forEach(node -> peers.computeIfAbsent(node, _ -> new Peer()));
+        restedMs = renewsLease && !peers.isEmpty() ? restedMs : state.nowMs;
+        if (peers.isEmpty()) {
+            return;
+        }
+        long elapsedMs = advanceContact();
+        peers.forEach((node, peer) -> {
+            if (node.dataReceivedMs != peer.heardMs) {
+                peer.heardMs = node.dataReceivedMs;
+                peer.silenceMs = 0;
+            } else if (peer.silenceMs < SILENCE_MS) {
+                peer.silenceMs = Math.max(peer.silenceMs + elapsedMs, -state.settings.nodeTimeoutMs());
+            }
+            Link link = node.openLink();
+            if (renewsLease && link != null && node.pingSentMs == 0 && state.nowMs - node.dataReceivedMs >= PING_MS) {
+                messages.inquire(link, false);
+            }
+        });
+    }
+
+    private boolean isWatched(Node node) {
+        Node me = state.myself;
+        return state.settings.replicas().writeQuorum() && me.isPrimary() && node != me && node.shard().equals(me.shard())
+                && !node.isForeign() && state.node(node.id) == node;
+    }
+
+    /** Returns the time that counts as silence since the last tick. It is negative after a gap. */
+    private long advanceContact() {
+        long beforeMs = contactMs;
+        contactMs = Math.max(contactMs, contactMs());
+        long elapsedMs = contactMs - beforeMs;
+        return beforeMs <= restedMs ? 0 : elapsedMs > 2 * Pledges.lengthMs(state) ? -elapsedMs : elapsedMs;
+    }
+
+    /** A primary without slots pings no voter, and Redis and Valkey voters are pinged too rarely to tell. */
+    private long contactMs() {
+        return !state.myself.ownsSlots() ? state.nowMs : state.voters.majorityUntilMs(
+                voter -> voter == state.myself || (voter.isForeign() && !voter.isFailing()) ? state.nowMs : voter.answeredPingSentMs,
+                _ -> true);
+    }
+
+    /** To be called after every input. */
+    Map<NodeId, Unreachable> all() {
+        if (peers.isEmpty()) {
+            return Map.of();
+        }
+        Map<NodeId, Unreachable> all = new HashMap<>();
+        peers.forEach((node, peer) -> {
+            peer.refusedMs = node.refuses ? Math.min(peer.refusedMs, state.nowMs) : Long.MAX_VALUE;
+            if (node.refuses && contactMs() >= peer.refusedMs) {
+                all.put(node.id, Unreachable.REFUSES);
+            } else if (peer.silenceMs >= SILENCE_MS) {
+                all.put(node.id, Unreachable.SILENT);
+            }
+        });
+        return all;
+    }
+}
