@@ -72,9 +72,16 @@ final class SessionOutput {
         context.flush();
     }
 
+    /** The event loop's reply buffer must be empty. */
     void send(WithheldReplies replies) {
-        replies.send(toChannel);
-        context.flush();
+        if (replies.head().length > 0) {
+            buffers.writer().raw(replies.head());
+            send(buffers.replies(), false);
+            buffers.replies().reuse();
+        }
+        if (replies.sendChunks(toChannel)) {
+            context.flush();
+        }
     }
 
     /** Keeps the socket from taking megabytes that it cannot send. They count in a container, too. Bytes on their way stay unlimited. */

@@ -14,8 +14,14 @@ final class WithheldReplies {
 
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
+    /** The replies to most writes have a few bytes. An array costs less than a pooled buffer, and this many cannot fill the heap. */
+    private static final int HEAP_BYTES_MAX = 128;
+    private static final byte[] NONE = {};
+
     private final int term;
     private final boolean standalone;
+    /** The replies of the first batch, if they are short. The chunks follow them. */
+    private byte[] head = NONE;
     private final List<ByteBuf> chunks = new ArrayList<>();
     private int replies;
     private boolean confirms;
@@ -76,8 +82,12 @@ final class WithheldReplies {
         hadLease |= batch.hadLease();
         repeatable &= batch.isRepeatable();
         bytes += buffer.size();
-        buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
-        buffer.reuse();
+        if (bytes == buffer.size() && bytes <= HEAP_BYTES_MAX) {
+            head = buffer.takeBytes();
+        } else {
+            buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
+            buffer.reuse();
+        }
         replies += batch.count();
     }
 
@@ -92,10 +102,17 @@ final class WithheldReplies {
         return copy;
     }
 
-    /** Hands the bytes over. */
-    void send(Consumer<ByteBuf> taker) {
+    /** The first bytes, which {@link #sendChunks} omits. */
+    byte[] head() {
+        return head;
+    }
+
+    /** Hands the further bytes over. Returns whether there were any. */
+    boolean sendChunks(Consumer<ByteBuf> taker) {
+        boolean any = !chunks.isEmpty();
         chunks.forEach(taker);
         chunks.clear();
+        return any;
     }
 
     /** Writes an error in the place of each reply, and counts it. */

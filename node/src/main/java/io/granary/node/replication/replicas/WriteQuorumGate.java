@@ -426,7 +426,8 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         stuck = false;
         delaysReplies = offset != Long.MAX_VALUE;
         withheld = active && delaysReplies && !syncsEachWrite && inSync.get().marked();
-        gate.get().atReplicas(withheld ? 0 : offset);
+        // in this order: the replicas work on the next question while the replies are sent
         questions.reached(offset);
+        gate.get().atReplicas(withheld ? 0 : offset);
     }
 }
