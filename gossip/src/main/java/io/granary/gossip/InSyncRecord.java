@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the voters store about the copies of one shard. A term has one primary, which numbers its records.
  *
- * @param members the nodes that have been in sync, until they leave the shard
+ * @param members the nodes that have been in sync, until they are replaced or leave the shard
  * @param set the members of which a majority, including the primary, has each acknowledged write after the floor. It is empty if the
  *     shard has no write quorum any more
  * @param floor no write after this position was acknowledged without the set
