@@ -143,12 +143,14 @@ public final class ClusterPromise {
     static List<NodeReport> eligible(Survey survey, NodeReport primary) {
         // a node before 0.3 does not tell its kind of quorum
         boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
-        return survey.replicasOf(primary).stream().filter(replica -> counted(primary) < 0 || canCount(replica, primary, zones)).toList();
+        return counted(primary) < 0 ? survey.replicasOf(primary) : counting(primary, survey.replicasOf(primary), zones);
     }
 
-    /** Whether a replica counts for the write quorum of its primary once it is in sync. */
-    static boolean canCount(NodeReport replica, NodeReport primary, boolean zones) {
-        return replica.isGranary() && (!zones || isInOtherZone(replica, primary));
+    /** The replicas that count for a write quorum once all are in sync. One that never fails over counts only if no other one does. */
+    static List<NodeReport> counting(NodeReport primary, List<NodeReport> replicas, boolean zones) {
+        List<NodeReport> able = replicas.stream().filter(replica -> replica.isGranary() && (!zones || isInOtherZone(replica, primary)))
+                .toList();
+        return able.stream().allMatch(Outage::abstains) ? able : able.stream().filter(replica -> !Outage.abstains(replica)).toList();
     }
 
     private long inSync(NodeReport primary) {

@@ -86,17 +86,15 @@ public final class Forecast {
         for (String setting : WRITE_SETTINGS) {
             fields.compute(setting, (_, _) -> settings.get(setting));
         }
-        List<String> inSync = roles.stream().filter(other -> other.primary.id().equals(role.primary.id()) && counts(other, quorum))
-                .map(other -> other.node.id()).toList();
+        List<NodeReport> replicas = roles.stream().filter(other -> !other.isPrimary() && other.primary.equals(role.primary))
+                .map(Role::node).toList();
+        List<NodeReport> counting = ClusterPromise.counting(role.primary, replicas, quorum == Quorum.ZONES);
         fields.put("master_link_status", "up");
-        fields.put("write_quorum_counted", counts(role, quorum) ? "1" : "0");
-        fields.put("write_quorum_replicas", Integer.toString(quorum == Quorum.NO ? -1 : inSync.size() - 1));
-        fields.put("in_sync_members", quorum == Quorum.NO ? "" : String.join(",", inSync));
+        fields.put("write_quorum_counted", counting.contains(role.node) ? "1" : "0");
+        fields.put("write_quorum_replicas", Integer.toString(quorum == Quorum.NO ? -1 : counting.size()));
+        fields.put("in_sync_members",
+                Stream.concat(Stream.of(role.primary), replicas.stream()).map(NodeReport::id).collect(Collectors.joining(",")));
         return new InfoText(fields);
-    }
-
-    private static boolean counts(Role role, Quorum quorum) {
-        return role.isPrimary() || ClusterPromise.canCount(role.node, role.primary, quorum == Quorum.ZONES);
     }
 
     public Survival survival() {

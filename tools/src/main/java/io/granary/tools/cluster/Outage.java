@@ -147,7 +147,7 @@ final class Outage {
                 .filter(replica -> ClusterPromise.counted(primary) < 0 || replica.info().number("write_quorum_counted") != 0).toList();
     }
 
-    private static boolean abstains(NodeReport replica) {
+    static boolean abstains(NodeReport replica) {
         return replica.self().flags().contains("nofailover");
     }
 

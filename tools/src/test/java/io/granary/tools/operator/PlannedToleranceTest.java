@@ -73,6 +73,17 @@ class PlannedToleranceTest extends WithOperator {
     }
 
     @Simulated
+    void aReshapeDoesNotWaitForAReplicaThatNeverFailsOver() throws IOException {
+        try (Site site = new Site(folders, Setting.PROMISE, NODE_TIMEOUT_MS, 1, 2, List.of(), "abc")) {
+            site.form();
+            Site.call(site.servers().getLast().port(), "CONFIG", "SET", "cluster-replica-no-failover", "yes");
+            Pause.ms(2L * NODE_TIMEOUT_MS);
+            assertThat(run(0, site, "reshape", "--shards 1 --replicas 2").out()).contains(ANY_MACHINE);
+            assertSurvivesMachineA(site);
+        }
+    }
+
+    @Simulated
     void aSecondReplicaOnTheMachineOfAnotherCopyIsRefused() throws IOException {
         try (Site site = site(Setting.PROMISE_ON_DISK, 3, "abcabcaaa")) {
             Run created = run(0, site, "create", "--replicas 1 --promise");
