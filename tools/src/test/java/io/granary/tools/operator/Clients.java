@@ -73,6 +73,10 @@ final class Clients {
         return tags;
     }
 
+    static String tag(int slot) {
+        return TAGS[slot];
+    }
+
     /** Gives each shard and the standalone server a key, which all their nodes save. */
     void fill() throws IOException {
         for (int shard = 0; shard < site.shards().size(); shard++) {
@@ -124,6 +128,13 @@ final class Clients {
         boolean standalone = ofPorts.stream().anyMatch(Attempt::served) && IntStream.range(0, ofPorts.size())
                 .allMatch(i -> ofPorts.get(i).served() || isUnseen(withPort.get(i)));
         return new Experience(Slot.COUNT - readable.size(), readable.size() - writable.size(), standalone);
+    }
+
+    /** The slots for which one of these nodes serves a write and a read. */
+    SlotSet writableAt(List<SimulatedServer> nodes) {
+        String name = "key-" + numbers++;
+        return nodes.stream().map(server -> atOwner(server, SlotSet.ALL, name, false)).filter(Attempt::served).map(Attempt::slots)
+                .reduce(SlotSet.EMPTY, SlotSet::plus);
     }
 
     /** Uses up the connections that the standalone ports have prepared, because these hide a login that has become wrong. */

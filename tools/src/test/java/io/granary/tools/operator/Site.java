@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.formation.Location;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.FolderCopy;
 import io.granary.resp.Frame;
@@ -44,6 +45,7 @@ final class Site implements AutoCloseable {
     /** The nodes of each shard at the beginning, the primary first. */
     private final List<List<SimulatedServer>> shards = new ArrayList<>();
     private final Map<SimulatedServer, Integer> standalonePorts = new LinkedHashMap<>();
+    private final Map<SimulatedServer, Location> locations = new LinkedHashMap<>();
     /** The machines whose nodes never return. An empty node may run there. */
     private final Set<SimulatedServer> lost = new LinkedHashSet<>();
     private final Set<SimulatedServer> paused = new LinkedHashSet<>();
@@ -95,28 +97,44 @@ final class Site implements AutoCloseable {
 
     /** Starts an empty node on a new machine. */
     SimulatedServer newServer(String zone, String password, String... more) throws IOException {
+        int number = servers().size();
+        return newServer(new Location(zone, number < machines.length() ? machines.substring(number, number + 1) : "new-" + number),
+                password, more);
+    }
+
+    /** Starts an empty node on a machine that may have nodes already. */
+    SimulatedServer newServerOn(String machine) throws IOException {
+        return newServer(new Location(on(machine).stream().map(this::zone).findFirst().orElse("zone-" + machine), machine), OLD_PASSWORD);
+    }
+
+    private SimulatedServer newServer(Location location, String password, String... more) throws IOException {
         int standalonePort = NodePorts.next();
         List<String> own = new ArrayList<>(directives);
         own.addAll(List.of("--standalone-port", Integer.toString(standalonePort), "--requirepass", password, "--masterauth", password));
         own.addAll(List.of(more));
         if (setting.hasZones()) {
-            own.addAll(List.of("--availability-zone", zone));
+            own.addAll(List.of("--availability-zone", location.zone()));
         }
         if (!machines.isEmpty()) {
-            own.addAll(List.of("--machine-name", machine(servers().size())));
+            own.addAll(List.of("--machine-name", location.host()));
         }
         SimulatedServer server = new SimulatedServer(folders, own);
         standalonePorts.put(server, standalonePort);
+        locations.put(server, location);
         server.start();
         return server;
     }
 
-    private String machine(int node) {
-        return node < machines.length() ? machines.substring(node, node + 1) : "new-" + node;
+    String machine(SimulatedServer server) {
+        return locations.get(server).host();
+    }
+
+    String zone(SimulatedServer server) {
+        return locations.get(server).zone();
     }
 
     List<SimulatedServer> on(String machine) {
-        return servers().stream().filter(server -> machine(servers().indexOf(server)).equals(machine)).toList();
+        return servers().stream().filter(server -> machine(server).equals(machine)).toList();
     }
 
     /** Forms the cluster, and waits until each replica is in sync. */
