@@ -6,7 +6,6 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.KnownOwners;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -199,13 +198,7 @@ public final class Votes {
             return;
         }
         List<SlotGrant> told = grants.toldTo(candidate);
-        if (request.has(BusHeader.COMPARES_OWNERS) || state.ownerCount() <= KnownOwners.ALL_TOLD_MOST) {
-            messages.tellOwners(to, Objects.requireNonNullElse(link.claimsOfCandidate, PingExtension.KnownClaims.NONE));
-        } else {
-            // an earlier release does not say which owners it knows
-            told.stream().flatMap(grant -> state.ownersOf(grant.slots()).stream()).distinct().filter(owner -> owner != state.myself)
-                    .forEach(owner -> messages.updateAfterSave(to, owner));
-        }
+        messages.tellOwners(to, Objects.requireNonNullElse(link.claimsOfCandidate, PingExtension.KnownClaims.NONE));
         if (primary != null && !request.slots().containsAll(messages.claimsOf(primary))) {
             messages.updateAfterSave(to, primary);
         }
@@ -331,7 +324,7 @@ public final class Votes {
             return "its master is back, and has no less data";
         }
         // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs
-        // Redis or release 0.2, if it has not heard the successor, or if its primary got the remaining slots without a hand-over.
+        // Redis or Valkey, if it has not heard the successor, or if its primary got the remaining slots without a hand-over.
         if (!primary.ownsSlots() && !ordered && state.successorOf(primary, primary.configEpoch() + 1) != null) {
             return "its master has a successor";
         }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * only one node knows the other, and the cluster would ignore that node for ever. So a node repeats its MEET until the other node has
  * stored it, and answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
  *
- * <p>A cluster with {@code cluster-promise} admits no node of Redis, Valkey or release 0.2. Such a node would acknowledge writes without a
+ * <p>A cluster with {@code cluster-promise} admits no node of Redis or Valkey. Such a node would acknowledge writes without a
  * quorum as soon as it had slots. A cluster with named voters admits only nodes that count them.
  */
 public final class Membership {

@@ -46,16 +46,9 @@ public final class OwnerComparison {
             messages.tellOwners(link, claims);
             return true;
         }
-        if (ping.header().has(BusHeader.COMPARES_OWNERS)) {
-            return ping.extension(PingExtension.VotingShards.class) != null && !messages.knownOwners().knowsOtherVoters(sender);
-        }
-        // release 0.3 tells only the number of its voters
-        int known = ping.header().stamp() == null ? 0 : ping.header().stamp().voters();
-        boolean missesVoters = known > 0 && known + 2 <= state.ownerCount() && state.ownerCount() <= KnownOwners.ALL_TOLD_MOST;
-        if (missesVoters) {
-            messages.tellOwners(link, PingExtension.KnownClaims.NONE);
-        }
-        return !missesVoters || ping.header().requireStamp().sure();
+        // Redis and Valkey compare nothing
+        return !ping.header().has(BusHeader.COMPARES_OWNERS)
+                || (ping.extension(PingExtension.VotingShards.class) != null && !messages.knownOwners().knowsOtherVoters(sender));
     }
 
     /**
