@@ -53,25 +53,25 @@ public record BusHeader(
      * zero in messages of other nodes.
      */
     public static final int READS_PIECES = 1 << 16;
-    /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Release 0.2 and other servers do not. */
+    /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Redis and Valkey do not. */
     public static final int TELLS_ALL_OWNERS = 1 << 17;
     /** The sender gives no votes and no pledges, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;
 
-    /** The sender has {@code cluster-promise}. Release 0.3 does not say so. */
+    /** The sender has {@code cluster-promise}. */
     public static final int HAS_PROMISE = 1 << 19;
     /** The sender takes no data ({@code cluster-witness}). */
     public static final int WITNESS = 1 << 22;
-    /** The sender understands a {@link VoterList}. Release 0.4 and other servers do not. */
+    /** The sender understands a {@link VoterList}. Redis and Valkey do not. */
     public static final int COUNTS_NAMED_VOTERS = 1 << 23;
 
-    /** The sender tells a node the owners that it has missed, in a cluster of any size. Release 0.3 does so up to 25 primaries. */
+    /** The sender tells a node the owners that it has missed. Redis and Valkey do not. */
     public static final int COMPARES_OWNERS = 1 << 24;
 
     /** The sender has started again, and does not know yet whether its nodes file is its last one. */
     public static final int RECALLS = 1 << 25;
 
-    /** The sender stores and passes on each {@link InSyncRecord}. Release 0.5 and other servers do not. */
+    /** The sender stores and passes on each {@link InSyncRecord}. Redis and Valkey do not. */
     public static final int STORES_RECORDS = 1 << 26;
 
     /** The sender keeps its records beside Redis and Valkey. Release 0.6 raises the fence with each of their messages. */
@@ -90,11 +90,9 @@ public record BusHeader(
      *     the sender agrees with all claims in the ping; in a request for votes: the candidate does not take over before its
      *     primary has paused its writes
      * @param historyEpoch see {@link ReplicationStatus#epoch}
-     * @param voters in a message that is no answer: how many primaries with slots the sender knows; 0 if it does not say
      */
     public record Stamp(
-            long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure,
-            long historyEpoch, int voters) {
+            long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure, long historyEpoch) {
 
         public static final int PLEDGE_LIMIT_MS = 0xffff;
 
@@ -111,11 +109,11 @@ public record BusHeader(
 
         /** From a node that does not know the epoch of its history. */
         public Stamp(long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure) {
-            this(boot, sequence, answered, pledgeMs, standing, behind, sure, ReplicationStatus.NO_EPOCH, 0);
+            this(boot, sequence, answered, pledgeMs, standing, behind, sure, ReplicationStatus.NO_EPOCH);
         }
 
         public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, historyEpoch, voters);
+            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, historyEpoch);
         }
     }
 

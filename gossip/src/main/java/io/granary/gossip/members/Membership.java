@@ -80,7 +80,7 @@ public final class Membership {
 
     private @Nullable String refusal(BusMessage.Heartbeat stranger) {
         if (state.voters.list().isNamed() && !stranger.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
-            return "it cannot count the named voters of this cluster. Start it with Granary 0.5, or run 'granary voters --owners'";
+            return "it cannot count the named voters of this cluster. Start it with Granary, or run 'granary voters --owners'";
         }
         if (hasOtherVoters(stranger.voters())) {
             return "it has the voters of another cluster. Send it CLUSTER RESET first";

@@ -81,8 +81,6 @@ final class MessageHeaders {
         // a node that would be a primary again after a crash is no bystander
         boolean standing = state.failover.standing || state.failover.succeeded != null || !state.out.isStored(state.failover.demotedFrom)
                 || state.records.hasUnclaimedTerm();
-        return new BusHeader.Stamp(
-                boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, state.myself.historyEpoch,
-                answered == 0 ? state.ownerCount() : 0);
+        return new BusHeader.Stamp(boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, state.myself.historyEpoch);
     }
 }

@@ -117,7 +117,7 @@ public final class Messages {
         BusHeader.Stamp stamp = header.requireStamp();
         BusHeader.Stamp sure = new BusHeader.Stamp(
                 stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
-                stamp.historyEpoch(), 0);
+                stamp.historyEpoch());
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
                 MessageType.PONG, header.with(sure), gossip.contested(link.node),
                 withDecisions(link.node, true, knownOwners.ofAnswer(ping, true))));

@@ -162,8 +162,7 @@ public final class BusDecoder {
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_STANDING) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_BEHIND) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_SURE) != 0,
-                        historyEpoch(in),
-                        answer ? 0 : unsigned(in, BusLayout.PLEDGE_AT))
+                        historyEpoch(in))
                 : null;
     }
 

@@ -139,7 +139,7 @@ public final class BusEncoder {
         out.putLong(BusLayout.BOOT_AT, stamp.boot());
         out.putLong(BusLayout.SEQUENCE_AT, stamp.sequence());
         out.putLong(BusLayout.ANSWERED_AT, stamp.answered());
-        putShort(out, BusLayout.PLEDGE_AT, stamp.answered() == 0 ? stamp.voters() : stamp.pledgeMs());
+        putShort(out, BusLayout.PLEDGE_AT, stamp.pledgeMs());
         int version = (messageFlags & BusHeader.KEEPS_RECORDS) != 0 ? BusLayout.STAMP_VERSION_KEEPING_RECORDS
                 : (messageFlags & BusHeader.STORES_RECORDS) != 0 ? BusLayout.STAMP_VERSION_WITH_RECORDS : BusLayout.STAMP_VERSION;
         out.put(BusLayout.STAMP_VERSION_AT, (byte) version);

@@ -60,8 +60,8 @@ final class BusLayout {
 
     /**
      * "Gr" marks Granary's stamp, which fills all thirty bytes that Redis leaves unused: mark (2 bytes), boot (8), sequence
-     * (8), answered (8), pledge in ms (2), version (1), flags (1). A newer version may only add flags. A message that is no
-     * answer has the number of voters in place of a pledge, which release 0.2 does not read there.
+     * (8), answered (8), pledge in ms (2), version (1), flags (1). A newer version may only add flags. Only an answer has a
+     * pledge: in other messages, release 0.6 sends a count in its place.
      */
     static final int STAMP_MARK = 0x4772;
 

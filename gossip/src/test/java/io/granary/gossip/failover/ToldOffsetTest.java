@@ -110,7 +110,7 @@ final class ToldOffsetTest {
         sibling.primary = primary.id;
         sibling.offset = 150;
         for (long epoch : new long[] {ReplicationStatus.NO_EPOCH, HISTORY_EPOCH - 1, HISTORY_EPOCH, HISTORY_EPOCH + 1}) {
-            sibling.stamp = new BusHeader.Stamp(8, ++sequence, 0, 0, false, false, false, epoch, 0);
+            sibling.stamp = new BusHeader.Stamp(8, ++sequence, 0, 0, false, false, false, epoch);
             sibling.ping();
             assertEquals(epoch > HISTORY_EPOCH ? 149 : 200, told(replica, primary, 200, false));
         }

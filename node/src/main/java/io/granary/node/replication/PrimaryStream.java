@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * primary.
  *
  * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]] [MAXMEMORY bytes]}. With FSYNC, the write quorum of
- * the primary counts the synced offset instead of the applied one. MAXMEMORY is only sent when the limit has changed. Other servers and
- * release 0.2 ignore both.
+ * the primary counts the synced offset instead of the applied one. MAXMEMORY is only sent when the limit has changed. Other servers
+ * ignore both.
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 

@@ -25,8 +25,7 @@ final class EndMark {
     private int held;
 
     /**
-     * A new mark. It ends with the ID of the node that passes the client on: an owner of release 0.2 would refuse that as a further
-     * argument.
+     * A new mark. It ends with the ID of the node that forwards the client.
      *
      * @param word at least 23 random letters and digits
      */
@@ -34,7 +33,7 @@ final class EndMark {
         return new EndMark("r" + word.substring(0, BYTES_MAX - 1 - NodeId.LENGTH) + node.hex());
     }
 
-    /** The node that has made a mark; null if the mark does not name it, as in release 0.2. */
+    /** The node that has made a mark; null if the mark does not name it. */
     static @Nullable NodeId nodeOf(String mark) {
         String id = mark.length() == BYTES_MAX ? mark.substring(BYTES_MAX - NodeId.LENGTH) : "";
         return NodeId.isValid(id) ? new NodeId(id) : null;

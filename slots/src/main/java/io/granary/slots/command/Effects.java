@@ -294,7 +294,7 @@ public final class Effects implements AutoCloseable {
         MemorySegment bytes = request.bytes();
         for (int i = 1; i < request.count(); i++) {
             long line = (long) request.offset(i - 1) + request.length(i - 1);
-            long digits = request.offset(i) - END_BYTES;
+            long digits = (long) request.offset(i) - END_BYTES;
             if (digits - line != END_BYTES + 1 + Decimal.length(request.length(i)) || getShort(bytes, line) != LINE_END
                     || getByte(bytes, line + END_BYTES) != '$' || getShort(bytes, digits) != LINE_END) {
                 return false;

@@ -30,7 +30,7 @@ public final class ClusterPromise {
         wanted = NodePromise.strongest(this.survey);
     }
 
-    /** Empty if no node tells its promise. Other servers, servers without a cluster and versions before 0.3 do not. */
+    /** Empty if no node tells its promise. Other servers and servers without a cluster do not. */
     public static Optional<ClusterPromise> of(Survey survey) {
         boolean known = survey.members().answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
         return known ? Optional.of(new ClusterPromise(survey)) : Optional.empty();
@@ -87,7 +87,7 @@ public final class ClusterPromise {
         List<Finding> found = new ArrayList<>();
         for (NodeReport node : survey.answering()) {
             weakness(node).ifPresent(text -> found.add(Finding.of(Kind.PROMISE_SHORT, node, text).then(
-                    NodePromise.of(node).isEmpty() ? Remedy.of(Action.UPGRADE, "Start it with Granary 0.3")
+                    NodePromise.of(node).isEmpty() ? Remedy.of(Action.UPGRADE, "Start it with Granary")
                             : Remedy.of(Action.SET_PROMISE, "Run " + survey.command("promise", advisedPosition())))));
         }
         owners().forEach(primary -> lessDurableReplicas(primary).forEach(replica -> found.add(lessDurable(replica, primary))));
@@ -141,7 +141,7 @@ public final class ClusterPromise {
 
     /** The replicas that can take over once they are in sync. With a quorum, they have to count for it. */
     static List<NodeReport> eligible(Survey survey, NodeReport primary) {
-        // a node before 0.3 does not tell its kind of quorum
+        // another server does not tell its kind of quorum
         boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
         return counted(primary) < 0 ? survey.replicasOf(primary) : counting(primary, survey.replicasOf(primary), zones);
     }

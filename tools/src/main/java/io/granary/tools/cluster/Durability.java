@@ -20,7 +20,7 @@ enum Durability {
         this.settings = settings;
     }
 
-    /** Other servers and releases before 0.4 do not tell when they sync, so this is the least that is certain. */
+    /** Other servers do not tell when they sync, so this is the least that is certain. */
     static Durability of(NodeReport node) {
         return node.info().number("aof_enabled") != 1 ? MEMORY : switch (node.info().text(FIELD)) {
             case "always" -> DISK;

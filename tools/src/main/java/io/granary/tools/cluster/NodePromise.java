@@ -29,7 +29,7 @@ record NodePromise(Promise position, boolean saved, Quorum quorum, boolean linea
 
     static final NodePromise NONE = new NodePromise(Promise.OFF, true, Quorum.NO, false, false);
 
-    /** Empty for a node that does not answer, for other servers, and for versions before 0.3. */
+    /** Empty for a node that does not answer, and for other servers. */
     static Optional<NodePromise> of(NodeReport node) {
         InfoText info = node.info();
         Quorum quorum = Quorum.of(info.text("write_quorum"));

@@ -19,7 +19,7 @@ public final class OpenHandOvers {
         return undecided;
     }
 
-    /** A replica names the slots of the hand-overs that it would inherit. Redis, Valkey and release 0.2 name none. */
+    /** A replica names the slots of the hand-overs that it would inherit. Redis and Valkey name none. */
     static SlotSet slotsAt(NodeReport node, Access access) throws IOException {
         if (!node.isGranary()) {
             return SlotSet.EMPTY;

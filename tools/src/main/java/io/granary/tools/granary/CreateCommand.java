@@ -96,7 +96,7 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), withData.size() > replicas,
                 "--replicas " + replicas + " needs " + (1 + replicas) + " nodes that are no witnesses");
         if (voters && !survey.voters().canBeNamed()) {
-            throw new IOException("--voters needs Granary 0.5 on all nodes, but they run " + Checkup.buildsText(survey.answering()));
+            throw new IOException("--voters needs Granary on all nodes, but they run " + Checkup.buildsText(survey.answering()));
         }
         for (NodeReport node : survey.reports()) {
             if (!node.reachable()) {

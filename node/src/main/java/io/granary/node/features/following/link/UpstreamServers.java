@@ -86,7 +86,7 @@ public final class UpstreamServers implements AutoCloseable {
         /** Only a site of a pair with a write quorum has this field: the offset up to which the quorum has the log. */
         public static final String CONFIRMED_OFFSET = "site_confirmed_offset";
 
-        /** Whether it acknowledges only writes that its successor will have. Release 0.3 says so only with the second field. */
+        /** Whether it acknowledges only writes that its successor will have. Outside a pair, only the second field says so. */
         boolean hasQuorum() {
             return facts.containsKey(CONFIRMED_OFFSET) || facts.containsKey("write_quorum_replicas");
         }
