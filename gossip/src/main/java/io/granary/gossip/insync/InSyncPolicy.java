@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <li>A new member replaces an absent one. So a shard has as many members as it has had nodes at one time.
  * <li>A silent replica leaves. Among three or more members the set keeps two nodes, as with Kafka's {@code min.insync.replicas=2}: if all
  *     replicas fall silent together, the fault is probably on the primary's machine.
- * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica does. Otherwise it could be the only survivor
- *     with an acknowledged write, and no replica could be elected.
+ * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica keeps up. Otherwise it could be the only
+ *     survivor with an acknowledged write, and no replica could be elected.
  * </ol>
  */
 final class InSyncPolicy {
@@ -102,7 +102,7 @@ final class InSyncPolicy {
     }
 
     private boolean confirms(NodeId node) {
-        return around.acknowledged(node) > 0 && !recovers(node) && !around.isSilent(node);
+        return around.acknowledged(node) > 0 && !recovers(node) && around.isCaughtUp(node);
     }
 
     private boolean has(NodeId id, NodeFlag flag) {

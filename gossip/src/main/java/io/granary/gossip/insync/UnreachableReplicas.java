@@ -60,11 +60,19 @@ final class UnreachableReplicas {
             } else if (peer.silenceMs < SILENCE_MS) {
                 peer.silenceMs = Math.max(peer.silenceMs + elapsedMs, -state.settings.nodeTimeoutMs());
             }
-            Link link = node.openLink();
-            if (renewsLease && link != null && node.pingSentMs == 0 && state.nowMs - node.dataReceivedMs >= PING_MS) {
-                messages.inquire(link, false);
-            }
         });
+        if (renewsLease) {
+            peers.keySet().stream().filter(node -> state.nowMs - node.dataReceivedMs >= PING_MS).forEach(this::ping);
+            // the lease asks Redis and Valkey voters only three times in a node timeout
+            state.voters.all().stream().filter(Node::isForeign).forEach(this::ping);
+        }
+    }
+
+    private void ping(Node node) {
+        Link link = node.openLink();
+        if (link != null && node.pingSentMs == 0) {
+            messages.inquire(link, false);
+        }
     }
 
     private boolean isWatched(Node node) {
@@ -81,11 +89,10 @@ final class UnreachableReplicas {
         return beforeMs <= restedMs ? 0 : elapsedMs > 2 * Pledges.lengthMs(state) ? -elapsedMs : elapsedMs;
     }
 
-    /** A primary without slots pings no voter, and Redis and Valkey voters are pinged too rarely to tell. */
+    /** A primary without slots needs no lease, and pings no voter. */
     private long contactMs() {
-        return !state.myself.ownsSlots() ? state.nowMs : state.voters.majorityUntilMs(
-                voter -> voter == state.myself || (voter.isForeign() && !voter.isFailing()) ? state.nowMs : voter.answeredPingSentMs,
-                _ -> true);
+        return !state.myself.ownsSlots() ? state.nowMs
+                : state.voters.majorityUntilMs(voter -> voter == state.myself ? state.nowMs : voter.answeredPingSentMs, _ -> true);
     }
 
     /** To be called after every input. */

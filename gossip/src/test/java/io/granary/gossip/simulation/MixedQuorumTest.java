@@ -39,6 +39,14 @@ final class MixedQuorumTest extends OnQuorumCluster {
     }
 
     @Test
+    void anIsolatedPrimaryDoesNotBlameItsReplica() {
+        startWithRedisVoters();
+        cutOff(List.of(primary));
+        simulation.run(1500);
+        assertThat(primary.inSync().unreachable()).isEmpty();
+    }
+
+    @Test
     void redisVotersElectNoExcludedReplica() {
         startWithRedisVoters();
         excludeTheReplica();

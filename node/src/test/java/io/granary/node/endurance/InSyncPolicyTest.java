@@ -156,6 +156,20 @@ class InSyncPolicyTest {
         assertFailover(p1, eligible);
     }
 
+    @Simulated
+    void aReplicaThatMustNotFailOverStandsInForAHangingOne() throws IOException {
+        start(DEFAULT_TIMEOUT_MS);
+        JvmNode eligible = cluster.newReplica("R1b", p1);
+        cluster.awaitCountedReplicas();
+        assertThat(r1.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
+        Pause.ms(2000);
+
+        eligible.disk().syncMs(DEFAULT_TIMEOUT_MS);
+        long hungNanos = System.nanoTime();
+        assertThat(p1.ask("SET", "{b}", "with R1")).isEqualTo("OK");
+        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - hungNanos)).isLessThan(STALL_MS_MAX);
+    }
+
     private void assertFailover(JvmNode primary, JvmNode successor) {
         primary.kill(true);
         cluster.await(successor + " takes a write", () -> successor.accepts("SET", "{b}", "after the failover"));
