@@ -123,6 +123,7 @@ public final class StreamKind implements ValueKind {
             StreamValue stream = new StreamValue(tree);
             addSections.accept(stream);
             SectionReader.requireConsumers(stream);
+            tree.trimLastLeaf();
         });
     }
 

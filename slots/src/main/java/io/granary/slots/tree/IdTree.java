@@ -284,6 +284,14 @@ public final class IdTree extends SequenceTree {
         return first();
     }
 
+    /** Frees the spare memory of the last leaf in a tree that was just built. Most loaded streams get no further entry soon. */
+    public void trimLastLeaf() {
+        seekLast();
+        if (hasLeaf()) {
+            giveBackRoom();
+        }
+    }
+
     /** Moves the leaf to a smaller cell if it does not need all of its cell. The path is owned. */
     private void giveBackRoom() {
         int used = used(memory, leaf);

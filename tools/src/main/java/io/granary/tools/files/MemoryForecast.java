@@ -17,7 +17,9 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.stream.StreamSection;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -35,6 +37,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>The unit of the sample is a <i>piece</i>: a small value, or one part of a large collection. The estimate is stratified by type and
  * size, because a few large pieces would otherwise decide the ratio of many small ones. A stratum without a sample counts with its length.
+ * The consumer groups of a large stream are one indivisible part, which is never compressed. They are measured instead of sampled.
  */
 public final class MemoryForecast {
 
@@ -72,6 +75,7 @@ public final class MemoryForecast {
     private final BoundedSample<Piece> sample = new BoundedSample<>(SAMPLE_BYTES, random);
     private final Map<Stratum, Long> weights = new HashMap<>();
     private long keys;
+    private long consumerGroupBytes;
 
     /** Takes the value of an entry, or the part that was read last. */
     public void add(RdbEntry entry, boolean first) {
@@ -80,18 +84,54 @@ public final class MemoryForecast {
 
     /** As the other method, for a value from a payload. */
     public void add(int keyLength, long expiryMs, RdbValue value, boolean first) {
-        long weight = value.bytes().length() + (first ? keyLength + KEY_BYTES : 0);
-        Stratum stratum = new Stratum(value.type(), value.isInParts() ? Stratum.PARTS : Long.numberOfLeadingZeros(weight));
+        long bytes = keyLength + value.bytes().length();
+        boolean endsLargeStream =
+                value.type() == ValueType.STREAM && !value.hasNextPart() && (value.isInParts() || bytes > PIECE_BYTES_MAX);
+        long length = endsLargeStream ? measureConsumerGroups(value.bytes().segment()) : value.bytes().length();
+        long weight = length + (first ? keyLength + KEY_BYTES : 0);
+        Stratum stratum =
+                new Stratum(value.type(), value.isInParts() || endsLargeStream ? Stratum.PARTS : Long.numberOfLeadingZeros(weight));
         keys += first ? 1 : 0;
         weights.merge(stratum, weight, Long::sum);
         // the last part of a stream refers to all its entries
-        boolean storable = !value.isInParts()
-                || (DIVISIBLE.contains(value.type()) && (value.type() != ValueType.STREAM || value.hasNextPart()));
-        long bytes = keyLength + value.bytes().length();
+        boolean storable = !endsLargeStream && (!value.isInParts() || DIVISIBLE.contains(value.type()));
         if (storable && bytes <= PIECE_BYTES_MAX) {
             sample.offer(bytes, () -> new Piece(new Key(keys, keyLength, expiryMs, value.form(), stratum),
                     MemorySegment.ofArray(value.bytes().toArray()), weight));
         }
+    }
+
+    /** Stores what follows the entries in the last part of a stream, and counts its memory. Returns the length of the entries. */
+    private long measureConsumerGroups(MemorySegment sections) {
+        long at = Listpack.first(0);
+        StreamSection section;
+        do {
+            section = StreamSection.of(Listpack.integer(sections, at));
+            at = Listpack.skip(sections, at, 1 + section.elements);
+        } while (section != StreamSection.FACTS);
+        if (Listpack.isEnd(sections, at)) {
+            return at;
+        }
+        try (NativeBytes groups = new NativeBytes(); Keyspace keyspace = newKeyspace(sections.byteSize())) {
+            ListpackBuilder builder = new ListpackBuilder(groups);
+            builder.addAll(sections, at, Listpack.end(sections, 0));
+            builder.end();
+            keyspace.lockAll();
+            try {
+                DataTypes.KINDS.of(ValueType.STREAM).tree(keyspace.store(0, 0), groups);
+                consumerGroupBytes += keyspace.usedMemory();
+            } catch (CommandException _) {
+                // a node would not store this damaged value either
+            } finally {
+                keyspace.unlockAll();
+            }
+        }
+        return at;
+    }
+
+    private Keyspace newKeyspace(long valueBytes) {
+        NativeMemory memory = NativeMemory.reserve(32 * Math.max(SAMPLE_BYTES, valueBytes), MemoryOptions.SMALL_PAGES);
+        return new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), 1, false, 1);
     }
 
     /** Call this after the whole file was read. */
@@ -106,8 +146,7 @@ public final class MemoryForecast {
 
     /** @param ofMoreData whether other keys justify a dictionary, and pay for it */
     private Sizes estimate(boolean ofMoreData) {
-        NativeMemory memory = NativeMemory.reserve(32 * SAMPLE_BYTES, MemoryOptions.SMALL_PAGES);
-        try (Keyspace keyspace = new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), 1, false, 1)) {
+        try (Keyspace keyspace = newKeyspace(SAMPLE_BYTES)) {
             List<Stored> stored = store(keyspace);
             long plainBytes = extrapolate(stored, keyspace.store(0, 0));
             if (Zstd.unavailable() != null) {
@@ -190,7 +229,7 @@ public final class MemoryForecast {
                 measured.merge(key.stratum, store.memoryUsage(record), Long::sum);
             }
         }
-        return weights.entrySet().stream().mapToLong(all -> Math.round(
+        return consumerGroupBytes + weights.entrySet().stream().mapToLong(all -> Math.round(
                 (double) all.getValue() * measured.getOrDefault(all.getKey(), 1L) / sampled.getOrDefault(all.getKey(), 1L))).sum();
     }
 }

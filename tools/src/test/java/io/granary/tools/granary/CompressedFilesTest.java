@@ -226,6 +226,17 @@ class CompressedFilesTest {
     }
 
     @Test
+    @Tag("system")
+    void theEstimateCoversPendingEntriesAndShortStreams() throws IOException {
+        int entries = 30_000;
+        requireEstimate(entries + 2, i -> i == 0 ? "XGROUP CREATE stream workers 0 MKSTREAM"
+                : i <= entries ? "XADD stream * status waiting-for-a-worker-of-the-default-queue"
+                : "XREADGROUP GROUP workers a STREAMS stream >");
+        // each stream has one full node, and a nearly empty one
+        requireEstimate(300 * 105, i -> "XADD stream:" + (i % 300) + " * status waiting-for-a-worker");
+    }
+
+    @Test
     @Tag("soak")
     void theEstimateForEachKindOfDataIsWithin15Percent() throws IOException {
         for (IntFunction<String> kind : kinds()) {
@@ -255,6 +266,7 @@ class CompressedFilesTest {
                 assertThat(memory(client, "compression_pending_slots")).isZero();
                 assertThat(estimate.get("compressedBytes").asLong()).isCloseTo(storedBytes(client), withinPercentage(15));
             });
+            assertThat(estimate.get("plainBytes").asLong()).isCloseTo(memory(client, "compression_plain_bytes"), withinPercentage(15));
             System.out.printf("%.12s: estimated %s, loaded %d and %d%n", request.apply(1), estimate, plainBytes, storedBytes(client));
         }
     }
