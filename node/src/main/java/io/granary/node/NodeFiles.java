@@ -73,7 +73,8 @@ final class NodeFiles {
 
     private void recompress() {
         Compression compression = node.storage().keyspace().compression();
-        while (compression.isOn() && !node.base().shutdown().isRequested() && compression.walk()) {
+        // if the values grow, a later entry probably returns to the former dictionary
+        while (compression.isOn() && compression.grownBytes() == 0 && !node.base().shutdown().isRequested() && compression.walk()) {
             node.storage().defrag().catchUp();
         }
     }

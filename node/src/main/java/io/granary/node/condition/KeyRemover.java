@@ -96,6 +96,19 @@ public final class KeyRemover implements AutoCloseable {
         if (guard.freeBytes(written) >= 0) {
             return null;
         }
+        CommandException refusal = refusalAfterRemovals(written);
+        if (refusal == null || stalled) {
+            return refusal;
+        }
+        // values that were left uncompressed to save CPU time are no reason to refuse a write
+        begin(SLICE_NANOS);
+        boolean more = keyspace.compression().closeReopened(() -> guard.freeBytes(written) >= 0 || isOutOfTime());
+        boolean fits = more && guard.freeBytes(written) >= 0;
+        stalled = more && !fits;
+        return fits ? null : refusal;
+    }
+
+    private @Nullable CommandException refusalAfterRemovals(long written) {
         stalled = guard.stallsWrites();
         if (stalled || guard.refusesWithoutEviction()) {
             if (guard.freeBytes() < 0 && guard.mayEvict()) {

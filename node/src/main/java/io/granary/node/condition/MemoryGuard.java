@@ -65,6 +65,8 @@ public final class MemoryGuard implements AutoCloseable {
     /** The part of the limit for values that were just written, and are not compressed yet. */
     private static final long OPEN_DIVISOR = 128;
     private static final long OPEN_BYTES_MAX = 8 << 20;
+    /** The part of {@code maxmemory} by which a conversion of values may exceed it on the replica of a full primary. */
+    private static final long REPLICA_DIVISOR = 32;
 
     private final MemoryBudget budget;
     private final DataCeiling ceiling;
@@ -86,6 +88,7 @@ public final class MemoryGuard implements AutoCloseable {
     private final BooleanSetting importMode;
     private final GroupGuard groups;
     private volatile long openBytesMax;
+    private volatile boolean countsPlainBytes;
     private volatile Runnable afterEvictions = () -> { };
 
     /** @param limitMax the highest {@code maxmemory} that there is room for, in bytes */
@@ -245,7 +248,8 @@ public final class MemoryGuard implements AutoCloseable {
 
     /** Whether the node evicts keys without a write. The ceiling is no reason for this: an index may still grow after a start. */
     boolean exceedsMaxmemory() {
-        return limit.value() > 0 && keyspace.usedMemory() + groups.unusedReserves() > maxmemoryBytes();
+        return countsPlainBytes ? freeBytes() < 0
+                : limit.value() > 0 && keyspace.usedMemory() + groups.unusedReserves() > maxmemoryBytes();
     }
 
     /** The unused parts of reserves count as used. */
@@ -259,17 +263,41 @@ public final class MemoryGuard implements AutoCloseable {
         if (!compression.isOn()) {
             return compression.isWalking() ? compression.savedBytes() : 0;
         }
-        long unused = Math.max(0, openBytesMax - compression.openBytes());
+        if (countsPlainBytes) {
+            return compression.savedBytes() + openBytesMax;
+        }
+        long unused = compression.unusedOpenBytes();
         // a full node that turns compression on has to save this memory first
         return compression.isWalking() ? Math.min(unused, compression.savedBytes()) : unused;
     }
 
-    /** By how much the data would exceed the limit if they grew by so many bytes; 0 if they fit. */
+    /** While this is on, a cache evicts keys until the others would fit without compression. */
+    public void countPlainBytes(boolean on) {
+        countsPlainBytes = on;
+    }
+
+    /** By how many bytes the stored data may grow; negative above the limit, and nearly the highest number without one. */
+    public long headroomBytes() {
+        return headroomBelow(maxmemoryBytes());
+    }
+
+    /** By how much the data would exceed the limit if they grew by so many bytes; 0 if they fit. A copy of a full node fits. */
     public long missingBytes(long growthBytes) {
+        long tolerated = condition.isInactiveSite() ? effectiveLimit() / REPLICA_DIVISOR + MARKER_BYTES
+                : condition.replica() ? effectiveLimit() / REPLICA_DIVISOR : 0;
+        return Math.max(0, growthBytes - headroomBelow(limit.value() == 0 ? Long.MAX_VALUE : maxmemoryBytes() + tolerated));
+    }
+
+    private long headroomBelow(long maxmemory) {
         // a replica has no ceiling, and a new primary gets it only with the next review
         long known = ceiling.bytes();
-        long most = Math.min(maxmemoryBytes(), known == Long.MAX_VALUE ? budget.sizing().dataBytesMax() : known);
-        return Math.max(0, keyspace.usedMemory() + groups.unusedReserves() + growthBytes - most);
+        long most = Math.min(maxmemory, known == Long.MAX_VALUE ? budget.sizing().dataBytesMax() : known);
+        return most - keyspace.usedMemory() - groups.unusedReserves();
+    }
+
+    /** Whether the policies allow evictions, here or on the primary, and the latest one has found keys. */
+    public boolean canEvict() {
+        return evictableBytes() > 0 && !(groups.active() ? groups.isExhausted() : eviction.isExhausted());
     }
 
     /** The error for a write for which no eviction makes room. It names the lower limit. */

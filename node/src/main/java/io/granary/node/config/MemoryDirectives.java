@@ -29,8 +29,8 @@ final class MemoryDirectives {
             of("memory-group", new MemoryGroupList(), "",
                     "A group of keys with its own limit and eviction policy. Each line adds a group.").effective(),
             flag("compression", false,
-                    "Compresses values in memory with Zstandard and a trained dictionary. `no` is refused if the data would not fit "
-                            + "(Granary).").effective(),
+                    "Compresses values in memory with Zstandard and a trained dictionary. If the data would not fit, `no` evicts "
+                            + "keys or is refused (Granary).").effective(),
             number("maxmemory-samples", 1, 64, 5,
                     "The number of keys sampled per eviction. `allkeys-hits` and `volatile-hits` sample three times as many.").effective(),
             number("maxmemory-eviction-tenacity", 0, 100, 10, "How long eviction may delay commands."),

@@ -77,9 +77,15 @@ public final class BitCommands {
 
     private static void getbit(SlotCall call) {
         long bit = BitOffset.of(call, 2);
-        long record = call.lookupRead(1);
-        boolean isSet = record != SlotStore.NONE && bits(call, call.store().openToReadPart(record, call.hash(1))).get(bit);
+        long record = lookupRead(call, 1);
+        boolean isSet = record != SlotStore.NONE && bits(call, record).get(bit);
         call.reply().integer(isSet ? 1 : 0);
+    }
+
+    /** Looks up a key whose bits a command reads. */
+    static long lookupRead(SlotCall call, int keyArg) {
+        long record = call.lookupRead(keyArg);
+        return record == SlotStore.NONE ? record : call.store().openToReadPart(record, call.hash(keyArg));
     }
 
     /** The bits of a record, which is a string or a compressed bitmap. */
@@ -98,7 +104,7 @@ public final class BitCommands {
         long start = call.argc() > 2 ? call.integerArg(2) : 0;
         long end = call.argc() > 3 ? call.integerArg(3) : -1;
         boolean inBits = call.argc() == 5 && countsBits(call, 4);
-        long record = call.lookupRead(1);
+        long record = lookupRead(call, 1);
         Bits bits = record == SlotStore.NONE ? NOTHING : bits(call, record);
         if (start < 0 && end < 0 && start > end) {
             call.reply().integer(0);
@@ -120,7 +126,7 @@ public final class BitCommands {
         boolean inBits = call.argc() == 6 && countsBits(call, 5);
         boolean ended = call.argc() > 4;
         long end = ended ? call.integerArg(4) : -1;
-        long record = call.lookupRead(1);
+        long record = lookupRead(call, 1);
         if (record == SlotStore.NONE) {
             call.reply().integer(-wanted);
             return;
@@ -150,7 +156,7 @@ public final class BitCommands {
                 throw Errors.SYNTAX;
             }
         }
-        long record = call.lookupRead(1);
+        long record = lookupRead(call, 1);
         if (record == SlotStore.NONE) {
             call.reply().array(0);
             return;

@@ -71,7 +71,7 @@ public final class BitfieldCommands {
         if (readOnly && lastWritten >= 0) {
             throw Errors.err("BITFIELD_RO only supports the GET subcommand");
         }
-        long record = lastWritten < 0 ? call.lookupRead(1) : call.lookupWrite(1);
+        long record = lastWritten < 0 ? BitCommands.lookupRead(call, 1) : call.lookupWrite(1);
         Bits bits = record == SlotStore.NONE ? BitCommands.NOTHING : BitCommands.bits(call, record);
         if (lastWritten < 0) {
             perform(call, record, operations, bits, false);

@@ -124,7 +124,7 @@ public final class BitopCommand {
 
     /** The bits of a source. A missing key counts as an empty string. */
     private static Bits source(SlotCall call, int keyArg, Arena copies) {
-        long record = call.lookupRead(keyArg);
+        long record = BitCommands.lookupRead(call, keyArg);
         if (record == SlotStore.NONE) {
             return BitCommands.NOTHING;
         }
@@ -169,6 +169,7 @@ public final class BitopCommand {
             operation.compute(new Strings(sources), BitString.of(workbench, result));
             long previous = call.lookupWrite(TARGET);
             int formerType = call.formerType(call.store(), previous);
+            call.store().leavingOpen(true);
             long record = call.put(call.store(), TARGET, previous, workbench.memory(), workbench.valueOffset(result), length,
                     kind, SlotCall.NO_EXPIRY);
             call.replaced(call.store(), formerType, record);
@@ -177,6 +178,7 @@ public final class BitopCommand {
                 call.rewrite(3).arg("SET").arg(call.request(), TARGET).argCopy(workbench.memory(), workbench.valueOffset(result), length);
             }
         } finally {
+            call.store().leavingOpen(false);
             workbench.remove(result, HASH);
         }
     }

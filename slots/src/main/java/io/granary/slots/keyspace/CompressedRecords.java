@@ -27,7 +27,7 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
     private static final int HYPERLOGLOG = 0x4C4C5948;
 
     /** A shorter string is expanded for each read of a part. */
-    private static final int OPENED_BY_READS_BYTES_MIN = 4096;
+    private static final int OPENED_BY_READS_BYTES_MIN = 1024;
 
     // Results of prepare.
     private static final int STAYS_PLAIN = -1;
@@ -35,6 +35,9 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
 
     /** Written with the slot's lock held; any thread may read it. */
     private long savedBytes;
+
+    /** See {@link #leavingOpen}. */
+    private boolean leavesOpen;
 
     /** The views of a {@link Shadow}'s store, which has no lock that could end them. */
     private @Nullable Views ownViews;
@@ -143,19 +146,34 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
      * valid. The value is compressed again after the command, sooner or later ({@link OpenValues}).
      */
     public final long open(long record, long hash) {
-        long plain = isCompressed(record) ? expand(record, hash) : record;
-        noteOpen(plain, hash);
+        boolean reopens = isCompressed(record);
+        long plain = reopens ? expand(record, hash) : record;
+        noteOpen(plain, hash, reopens);
         return plain;
     }
 
-    /** Opens a long string of which a command reads a small part, because more such reads usually follow. The record may move. */
+    /**
+     * Opens a long string that a command reads without returning it, because more such reads usually follow. If that would make the
+     * command compress another value, the string stays compressed. The record may move.
+     */
     public final long openToReadPart(long record, long hash) {
-        return isCompressed(record) && isString(record) && valueLength(record) >= OPENED_BY_READS_BYTES_MIN ? open(record, hash) : record;
+        return isCompressed(record) && isString(record) && valueLength(record) >= OPENED_BY_READS_BYTES_MIN && database.compression != null
+                && database.compression.use(slot).fits(heap.capacity(record) + savedBytes(record)) ? open(record, hash) : record;
+    }
+
+    /** While this is on, a string that is stored as a whole stays open. It is for results that further commands will read or replace. */
+    public final void leavingOpen(boolean on) {
+        leavesOpen = on;
     }
 
     final void noteOpen(long record, long hash) {
+        noteOpen(record, hash, false);
+    }
+
+    /** @param reopens whether the value, or a part of it, was compressed */
+    final void noteOpen(long record, long hash, boolean reopens) {
         if (dictionary() != null && database.compression != null && (isLarge(record) ? isSequence(record) : bytesMax(record) > 0)) {
-            database.compression.use(slot).note((SlotStore) this, hash);
+            database.compression.use(slot).note((SlotStore) this, hash, reopens ? openBytes(record) : 0);
         }
     }
 
@@ -238,7 +256,7 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
         if (dictionary == null) {
             return STAYS_PLAIN;
         }
-        if (!KindByte.isString(kind) || length > Dictionaries.BUFFER_BYTES || !value.isNative() || !key.isNative()) {
+        if (leavesOpen || !KindByte.isString(kind) || length > Dictionaries.BUFFER_BYTES || !value.isNative() || !key.isNative()) {
             return NOT_TRIED;
         }
         if (!isCandidate(key, keyOffset, keyLength, value, offset, length)) {
@@ -269,10 +287,10 @@ abstract sealed class CompressedRecords extends StoredRecords permits WritableRe
             markCompressed(record);
             return record;
         }
-        if (isString(record)) {
+        if (isString(record) && !leavesOpen) {
             return compress(record, hash);
         }
-        noteOpen(record, hash);
+        noteOpen(record, hash, leavesOpen);
         return record;
     }
 

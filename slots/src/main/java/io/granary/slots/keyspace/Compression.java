@@ -6,9 +6,12 @@ import io.granary.slots.compression.Dictionaries;
 import io.granary.slots.compression.Dictionary;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tree.Views;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Compression {
     private static final long ROUND_MS = 1000;
+    private static final int IDLE_ROUNDS_OF_REOPENED = 30;
+    private static final long DEFAULT_OPEN_BYTES = 1 << 20;
+    private static final int OPEN_VALUES_MAX = 1 << 16;
+
+    /** So reopened values take at most a tenth of their budget from the Java heap. */
+    private static final int REOPENED_BYTES_MIN = 1000;
+
+    /** Two dictionaries for the same data differ by chance. A growth below this part of the data, or below so many bytes, is noise. */
+    private static final int NOISE_DIVISOR = 128;
+    private static final long NOISE_BYTES_MIN = 256 << 10;
 
     /** The slots that have one dictionary. */
     @SuppressWarnings("ArrayRecordComponent") // equal dictionaries are the same array
@@ -28,7 +41,8 @@ public final class Compression {
 
     private final Keyspace keyspace;
     private final Dictionaries dictionaries;
-    private final OpenValues.Budget budget = new OpenValues.Budget();
+    private final OpenValues.Budget recent = new OpenValues.Budget(1);
+    private final OpenValues.Budget reopened = new OpenValues.Budget(IDLE_ROUNDS_OF_REOPENED);
 
     /** For each stripe; created on first use, with its lock held. */
     private final @Nullable OpenValues[] open;
@@ -40,15 +54,19 @@ public final class Compression {
         throw new IllegalStateException("this keyspace has no codec");
     };
 
-    // Only the thread that closes idle values uses these.
+    /** Only the thread that closes idle values uses it. */
     private long roundMs;
-    private int idleStripe;
+
+    /** Where the next search for values to close begins. */
+    private volatile int nextStripe;
 
     Compression(Keyspace keyspace, SlotDictionaries ofSlots) {
         this.keyspace = keyspace;
         dictionaries = keyspace.memory().dictionaries();
         open = new OpenValues[keyspace.stripes()];
         walk = new CompressionWalk(keyspace, ofSlots);
+        openBytesMax(DEFAULT_OPEN_BYTES);
+        reopened.valueBytesMin = REOPENED_BYTES_MIN;
     }
 
     /** Sets what creates the codec of a new dictionary. */
@@ -156,6 +174,20 @@ public final class Compression {
         return walk.dictionaries().slotsToWalk();
     }
 
+    /** By how much the running walk has enlarged the values that it has converted; 0 if they have shrunk, or the growth is noise. */
+    public long grownBytes() {
+        return aboveNoise(walk.dictionaries().grownBytes());
+    }
+
+    /** As {@link #grownBytes}, but since the walk's lowest point, because writes may have taken the memory that it has freed before. */
+    public boolean isGrowing() {
+        return aboveNoise(walk.dictionaries().regrownBytes()) > 0;
+    }
+
+    private long aboveNoise(long bytes) {
+        return bytes > NOISE_BYTES_MIN && bytes > keyspace.usedMemory() / NOISE_DIVISOR ? bytes : 0;
+    }
+
     // -- open values
 
     /** The views and open values of a slot, whose lock is held. They are settled at the latest when it is released. */
@@ -167,7 +199,7 @@ public final class Compression {
         int stripe = slot & (open.length - 1);
         OpenValues values = open[stripe];
         if (values == null) {
-            values = new OpenValues(budget, new Views(keyspace.removedTrees(slot).heap()));
+            values = new OpenValues(recent, reopened, new Views(keyspace.removedTrees(slot).heap()));
             open[stripe] = values;
         }
         lock.settleLater(values);
@@ -182,30 +214,57 @@ public final class Compression {
         }
     }
 
-    /** Sets how much memory the open values may take between two commands. With 0, each command compresses what it has edited. */
+    /** Sets the small budget of the {@link OpenValues}. With 0, each command compresses what it has edited, whatever the other budget. */
     public void openBytesMax(long bytes) {
-        budget.bytesMax = bytes;
+        recent.bytesMax = bytes;
+        recent.valueBytesMin = bytes / OPEN_VALUES_MAX;
     }
 
-    /** The part of this budget that is in use. */
+    /** The part of the small budget that is not in use. */
+    public long unusedOpenBytes() {
+        return Math.max(0, recent.bytesMax - recent.bytes.get());
+    }
+
+    /** Sets the budget for reopened values. {@link #closeIdle} compresses those that exceed it. */
+    public void reopenedBytesMax(long bytes) {
+        reopened.bytesMax = recent.bytesMax == 0 ? 0 : bytes;
+    }
+
+    public long reopenedBytes() {
+        return reopened.bytes.get();
+    }
+
+    /** The parts of both budgets that are in use. */
     public long openBytes() {
-        return budget.bytes.get();
+        return recent.bytes.get() + reopenedBytes();
     }
 
     /**
-     * Compresses the open values that were not edited for one or two seconds. One thread at a time calls this method, several times a
-     * second. Returns whether the time has run out.
+     * Compresses the open values that are idle. One thread at a time calls this method, several times a second. Returns whether the time
+     * has run out.
      */
     public boolean closeIdle(long nowMs, BooleanSupplier outOfTime) {
         if (Math.abs(nowMs - roundMs) >= ROUND_MS) {
             roundMs = nowMs;
-            long next = budget.round + 1;
-            budget.round = next;
+            long next = recent.round + 1;
+            recent.round = next;
+            reopened.round = next;
         }
-        for (int i = 0; i < open.length && openBytes() > 0; i++) {
-            idleStripe = (idleStripe + 1) % open.length;
-            while (closeIdle(open[idleStripe], keyspace.stripe(idleStripe))) {
-                if (outOfTime.getAsBoolean()) {
+        return openBytes() > 0 && close(OpenValues::closeIdle, outOfTime);
+    }
+
+    /** Compresses reopened values, because their memory is needed. Returns whether the condition has stopped it. */
+    public boolean closeReopened(BooleanSupplier enough) {
+        return reopenedBytes() > 0 && close(OpenValues::closeReopened, enough);
+    }
+
+    private boolean close(Predicate<OpenValues> closeOne, BooleanSupplier enough) {
+        int first = nextStripe;
+        for (int i = 0; i < open.length; i++) {
+            int stripe = (first + i) % open.length;
+            while (close(closeOne, open[stripe], keyspace.stripe(stripe))) {
+                if (enough.getAsBoolean()) {
+                    nextStripe = stripe + 1;
                     return true;
                 }
             }
@@ -213,13 +272,13 @@ public final class Compression {
         return false;
     }
 
-    private static boolean closeIdle(@Nullable OpenValues values, StripeLock lock) {
+    private static boolean close(Predicate<OpenValues> closeOne, @Nullable OpenValues values, StripeLock lock) {
         // A command of this thread that holds the lock may still use its addresses.
         if (values == null || values.isEmpty() || lock.heldByCurrentThread() || !lock.tryLock()) {
             return false;
         }
         try {
-            return values.closeIdle();
+            return closeOne.test(values);
         } finally {
             lock.unlock();
         }
@@ -257,10 +316,17 @@ public final class Compression {
     }
 
     /**
-     * About so many bytes of random values, at most half as much again and one value ({@link ValueSample}). This may read all keys, with
-     * short locks, so the caller is no event loop.
+     * Passes about so many bytes of random values to a consumer, at most half as much again and one value ({@link ValueSample}). The
+     * consumer runs without a lock. This may read all keys, with short locks, so the caller is no event loop.
      */
+    public void sample(RandomGenerator random, int bytes, Consumer<byte[]> consumer) {
+        new ValueSample(keyspace, random, bytes, consumer).take(keyspace.usedMemory() - dictionaryBytes() + savedBytes());
+    }
+
+    /** The same sample as a list. */
     public List<byte[]> sample(RandomGenerator random, int bytes) {
-        return new ValueSample(keyspace, random, bytes).take(keyspace.usedMemory() - dictionaryBytes() + savedBytes());
+        List<byte[]> values = new ArrayList<>();
+        sample(random, bytes, values::add);
+        return values;
     }
 }

@@ -7,7 +7,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Brings the values of one set of databases to the states of their slots, one slot after another. Between two steps it keeps no address,
- * only a position in a table and the hashes of some keys. Values that are written meanwhile get the state from their writers.
+ * only a position in a table and the hashes of some keys. Values that are written meanwhile get the state from their writers. The
+ * walk measures how much each conversion changes the size of its value. Its caller decides whether it may go on.
  */
 final class CompressionWalk {
     /** A step converts about so many plain bytes, which takes less than a millisecond. */
@@ -87,7 +88,10 @@ final class CompressionWalk {
                     return bytes > 0;
                 }
                 bytes += store.openBytes(record) + store.savedBytes(record);
-                if (!store.convertSome(record, keys.getFirst())) {
+                long before = store.bytes();
+                boolean complete = store.convertSome(record, keys.getFirst());
+                dictionaries.addGrowth(store.bytes() - before);
+                if (!complete) {
                     return true;
                 }
             }

@@ -4,7 +4,6 @@ import io.granary.slots.tree.Views;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -12,30 +11,47 @@ import org.jspecify.annotations.Nullable;
  * What is plain in the compressed slots of one stripe: its views, and the values that were edited recently. These stay <i>open</i>, so
  * that a busy counter or queue is not compressed after each command. The lock of the stripe guards this object.
  *
- * <p>All stripes share one {@link Budget}. When it is nearly used up, a command compresses as much as it has opened, beginning with the
- * least recently edited values of its own stripe. The last quarter is for stripes that have no older values. Beyond the budget, a command
- * also compresses its own values.
+ * <p>Open values are in one of two LRU queues, and each queue has a budget that all stripes share. A value that a command has to
+ * decompress is <i>reopened</i>: it will probably be edited again, so it gets the large budget and a long idle timeout. New values, and
+ * those that do not fit there, get the small budget. So a bulk load cannot displace the values that keep being edited.
+ *
+ * <p>When the small budget is nearly used up, a command compresses as much as it has opened, beginning with the least recently edited
+ * values of its own stripe. The last quarter is for stripes that have no older values. Beyond a budget, a command also compresses its own
+ * values.
  */
 final class OpenValues {
 
-    /** The bytes of the open values of all stripes. */
+    /** The bytes of one queue in all stripes. */
     static final class Budget {
-        private static final long DEFAULT_BYTES = 1 << 20;
-
-        /** Each open value takes about 100 bytes of the Java heap. */
-        private static final int VALUES_MAX = 1 << 16;
-
         /** Sizes are rounded up, so that most edits do not write to the shared counter. */
         private static final int UNIT_BYTES = 256;
 
         final AtomicLong bytes = new AtomicLong();
-        volatile long bytesMax = DEFAULT_BYTES;
+        volatile long bytesMax;
+
+        /** The least charge for a value. It limits their number, because each takes about 100 bytes of the Java heap. */
+        volatile long valueBytesMin;
+
+        /** A value is compressed when it has not been edited for so many whole rounds. */
+        private final int idleRounds;
 
         /** Advances about once a second. */
         volatile long round;
 
+        Budget(int idleRounds) {
+            this.idleRounds = idleRounds;
+        }
+
         long charge(long valueBytes) {
-            return (Math.max(valueBytes, bytesMax / VALUES_MAX) / UNIT_BYTES + 1) * UNIT_BYTES;
+            return (Math.max(valueBytes, valueBytesMin) / UNIT_BYTES + 1) * UNIT_BYTES;
+        }
+
+        boolean isExceeded() {
+            return bytes.get() > bytesMax;
+        }
+
+        long threeQuarters() {
+            return bytesMax / 4 * 3;
         }
     }
 
@@ -46,6 +62,7 @@ final class OpenValues {
         long chargedBytes;
         long round;
         boolean isEdited;
+        boolean isReopened;
 
         Value(SlotStore store, long hash) {
             this.store = store;
@@ -63,24 +80,15 @@ final class OpenValues {
         }
     }
 
-    private final Budget budget;
+    private final Queue recent;
+    private final Queue reopened;
     private final Views views;
-
-    /** The least recently edited value comes first. */
-    private LinkedHashMap<Value, Value> values = emptyMap();
-
-    /** The values that the running command has edited. */
-    private final List<Value> edited = new ArrayList<>();
-
     private @Nullable Value latest;
 
-    OpenValues(Budget budget, Views views) {
-        this.budget = budget;
+    OpenValues(Budget ofRecent, Budget ofReopened, Views views) {
+        recent = new Queue(ofRecent);
+        reopened = new Queue(ofReopened);
         this.views = views;
-    }
-
-    private static LinkedHashMap<Value, Value> emptyMap() {
-        return new LinkedHashMap<>(4, 0.75f, true);
     }
 
     Views views() {
@@ -89,71 +97,139 @@ final class OpenValues {
 
     /** Without the lock, this is a hint. */
     boolean isEmpty() {
-        return latest == null;
+        return recent.values.isEmpty() && reopened.values.isEmpty();
     }
 
-    /** Notes that the running command edits a value. */
-    void note(SlotStore store, long hash) {
+    /** Whether a value of this size can be opened without the compression of another one. */
+    boolean fits(long valueBytes) {
+        return fitsReopened(valueBytes) || recent.budget.bytes.get() + recent.budget.charge(valueBytes) <= recent.budget.threeQuarters();
+    }
+
+    private boolean fitsReopened(long valueBytes) {
+        return reopened.budget.bytes.get() + reopened.budget.charge(valueBytes) <= reopened.budget.bytesMax;
+    }
+
+    /**
+     * Notes that the running command edits a value.
+     *
+     * @param reopenedBytes the plain size of a value that was compressed; 0 for any other
+     */
+    void note(SlotStore store, long hash, long reopenedBytes) {
         Value value = latest;
         if (value == null || value.hash != hash || !value.store.equals(store)) {
-            Value made = new Value(store, hash);
-            value = Objects.requireNonNullElse(values.putIfAbsent(made, made), made);
+            value = findOrAdd(new Value(store, hash), reopenedBytes);
             latest = value;
         }
         if (!value.isEdited) {
             value.isEdited = true;
-            edited.add(value);
+            queueOf(value).edited.add(value);
         }
     }
 
-    /** Enforces the budget, and ends the views. Any record of the stripe may move. */
+    private Value findOrAdd(Value value, long reopenedBytes) {
+        Value known = reopened.values.get(value);
+        known = known == null ? recent.values.get(value) : known;
+        if (known != null) {
+            return known;
+        }
+        value.isReopened = reopenedBytes > 0 && fitsReopened(reopenedBytes);
+        queueOf(value).values.put(value, value);
+        if (reopenedBytes > 0) {
+            // at once, because one command may open many values
+            queueOf(value).charge(value, reopenedBytes);
+        }
+        return value;
+    }
+
+    private Queue queueOf(Value value) {
+        return value.isReopened ? reopened : recent;
+    }
+
+    /** Enforces the budgets, and ends the views. Any record of the stripe may move. */
     void settle() {
-        if (!edited.isEmpty()) {
-            int own = edited.size();
-            long debt = chargeEdited();
-            while (debt > 0 && budget.bytes.get() > (values.size() > own ? budget.bytesMax / 4 * 3 : budget.bytesMax)) {
-                debt -= closeOldest();
-            }
+        if (!recent.edited.isEmpty()) {
+            recent.settle(recent.budget.threeQuarters());
+        }
+        if (!reopened.edited.isEmpty()) {
+            reopened.settle(reopened.budget.bytesMax);
         }
         views.clear();
     }
 
-    /** Returns by how much the open values have grown. */
-    private long chargeEdited() {
-        long growth = 0;
-        while (!edited.isEmpty()) {
-            Value value = edited.removeLast();
-            long record = value.store.table().find(value.hash);
-            // The charge never shrinks, because a queue that is empty now will soon be as long as before.
-            long bytes = Math.max(value.chargedBytes, budget.charge(record == SlotStore.NONE ? 0 : value.store.openBytes(record)));
-            growth += bytes - value.chargedBytes;
-            value.chargedBytes = bytes;
-            value.round = budget.round;
-            value.isEdited = false;
-        }
-        if (growth > 0) {
-            budget.bytes.addAndGet(growth);
-        }
-        return growth;
-    }
-
-    /** Compresses a value that was not edited for a whole round. Returns whether there was one. */
+    /** Compresses a value that is idle, or whose budget has shrunk. Returns whether there was one. */
     boolean closeIdle() {
-        return !isEmpty() && values.firstEntry().getKey().round < budget.round - 1 && closeOldest() > 0;
+        return recent.closeIdle() || reopened.closeIdle() || (reopened.budget.isExceeded() && closeReopened());
     }
 
-    private long closeOldest() {
-        Value value = values.pollFirstEntry().getKey();
-        if (values.isEmpty()) {
-            latest = null;
-            // a map never shrinks, and each stripe may once have had most of the budget
-            values = emptyMap();
+    /** Compresses a reopened value. Returns whether there was one. */
+    boolean closeReopened() {
+        return !reopened.values.isEmpty() && reopened.closeOldest() > 0;
+    }
+
+    /** The values of one budget. */
+    private final class Queue {
+        final Budget budget;
+
+        /** The least recently edited value comes first. */
+        LinkedHashMap<Value, Value> values = emptyMap();
+
+        /** The values that the running command has edited, and by how much it has raised their charges. */
+        final List<Value> edited = new ArrayList<>();
+        long debt;
+
+        Queue(Budget budget) {
+            this.budget = budget;
         }
-        budget.bytes.addAndGet(-value.chargedBytes);
-        long record = value.store.table().find(value.hash);
-        if (record != SlotStore.NONE) {
-            value.store.compress(record, value.hash);
+
+        private static LinkedHashMap<Value, Value> emptyMap() {
+            return new LinkedHashMap<>(4, 0.75f, true);
         }
-        return value.chargedBytes;
+
+        /** The charge never shrinks, because a list that is empty now will soon be as long as before. */
+        void charge(Value value, long valueBytes) {
+            long growth = budget.charge(valueBytes) - value.chargedBytes;
+            if (growth > 0) {
+                value.chargedBytes += growth;
+                debt += growth;
+                budget.bytes.addAndGet(growth);
+            }
+        }
+
+        /** @param olderBytesMax above this, values of earlier commands are compressed */
+        void settle(long olderBytesMax) {
+            int own = edited.size();
+            while (!edited.isEmpty()) {
+                Value value = edited.removeLast();
+                long record = value.store.table().find(value.hash);
+                charge(value, record == SlotStore.NONE ? 0 : value.store.openBytes(record));
+                value.round = budget.round;
+                value.isEdited = false;
+            }
+            while (debt > 0 && budget.bytes.get() > (values.size() > own ? olderBytesMax : budget.bytesMax)) {
+                debt -= closeOldest();
+            }
+            debt = 0;
+        }
+
+        boolean closeIdle() {
+            return !values.isEmpty() && values.firstEntry().getKey().round < budget.round - budget.idleRounds && closeOldest() > 0;
+        }
+
+        long closeOldest() {
+            Value value = values.pollFirstEntry().getKey();
+            if (value.equals(latest)) {
+                latest = null;
+            }
+            if (values.isEmpty()) {
+                // a map never shrinks, and each stripe may once have had most of the budget
+                values = emptyMap();
+            }
+            budget.bytes.addAndGet(-value.chargedBytes);
+            long record = value.store.table().find(value.hash);
+            if (record != SlotStore.NONE) {
+                value.store.compress(record, value.hash);
+            }
+            return value.chargedBytes;
+        }
     }
 }

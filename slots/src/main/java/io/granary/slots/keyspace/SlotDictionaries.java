@@ -26,6 +26,10 @@ final class SlotDictionaries {
     private volatile int compressedSlots;
     private volatile int slotsToWalk;
 
+    /** The growth of the values that the walk has converted since the last change of a state, and its minimum so far. */
+    private long grownBytes;
+    private long leastGrownBytes;
+
     /** See {@link Compression#isLocal}. */
     volatile boolean local;
 
@@ -68,6 +72,7 @@ final class SlotDictionaries {
         }
         if (hasKeys) {
             requestWalk(slot);
+            resetGrowth();
         }
         bySlot[slot] = dictionary;
         states = null;
@@ -109,6 +114,29 @@ final class SlotDictionaries {
 
     synchronized void endWalk() {
         slotsToWalk--;
+        if (slotsToWalk == 0) {
+            resetGrowth();
+        }
+    }
+
+    private void resetGrowth() {
+        grownBytes = 0;
+        leastGrownBytes = 0;
+    }
+
+    /** @param bytes negative if the values have shrunk */
+    synchronized void addGrowth(long bytes) {
+        grownBytes += bytes;
+        leastGrownBytes = Math.min(leastGrownBytes, grownBytes);
+    }
+
+    synchronized long grownBytes() {
+        return grownBytes;
+    }
+
+    /** The growth since its minimum. */
+    synchronized long regrownBytes() {
+        return grownBytes - leastGrownBytes;
     }
 
     int slotsToWalk() {

@@ -4,14 +4,14 @@ import io.granary.slots.compression.CorruptFrameException;
 import io.granary.slots.tree.SequenceTree;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Plain copies of random records and leaves, from which the node trains a dictionary. Each of them has the same probability, so each kind
- * of data has the same share of the sample as of the memory.
+ * Plain copies of random records and leaves, with which the node trains or tests a dictionary. Each of them has the same probability, so
+ * each kind of data has the same share of the sample as of the memory.
  *
  * <p>The records are those in a random interval of each table's positions. But one queue among a million keys may have most of the data.
  * So the sample looks at all keys of a store that has had large lists or streams.
@@ -25,37 +25,36 @@ final class ValueSample {
     private final Keyspace keyspace;
     private final RandomGenerator random;
     private final int wantedBytes;
-    private final List<byte[]> values = new ArrayList<>();
+    private final Consumer<byte[]> consumer;
 
-    /** The trees that were found under the last lock. */
+    /** The values and the trees that were found under the last lock. */
+    private final List<byte[]> values = new ArrayList<>();
     private final List<Sequence> sequences = new ArrayList<>();
 
     private double probability;
     private long bytes;
+    private byte[] lastLeaf = new byte[0];
 
     /** @param leaves how many of its leaves belong to the sample */
     private record Sequence(long hash, long leaves) {}
 
-    ValueSample(Keyspace keyspace, RandomGenerator random, int wantedBytes) {
+    ValueSample(Keyspace keyspace, RandomGenerator random, int wantedBytes, Consumer<byte[]> consumer) {
         this.keyspace = keyspace;
         this.random = random;
         this.wantedBytes = wantedBytes;
+        this.consumer = consumer;
     }
 
-    List<byte[]> take(long plainBytes) {
+    void take(long plainBytes) {
         collect((double) wantedBytes / Math.max(1, plainBytes));
         if (bytes < wantedBytes / 2 && probability < 1) {
             // most of the memory belongs to keys, or to values that are not compressed
-            collect(probability * Math.min(RAISE_MAX, (double) wantedBytes / Math.max(1, bytes)));
+            collect(probability * Math.min(RAISE_MAX, (double) (wantedBytes - bytes) / Math.max(1, bytes)));
         }
-        Collections.shuffle(values, random);
-        return values;
     }
 
     private void collect(double share) {
         probability = Math.min(1, share);
-        values.clear();
-        bytes = 0;
         int first = random.nextInt(keyspace.slots());
         for (int i = 0; i < keyspace.slots(); i++) {
             keyspace.stores((first + i) % keyspace.slots()).forEach(this::collect);
@@ -116,10 +115,11 @@ final class ValueSample {
         try {
             byte[] leaf = tree.size() == 0 ? null : tree.sample(Math.min(tree.size() - 1, (long) (place * tree.size())));
             // A long leaf can be hit twice. Its secrets would then look like frequent texts.
-            if (leaf == null || (!values.isEmpty() && Arrays.equals(leaf, values.getLast()))) {
+            if (leaf == null || Arrays.equals(leaf, lastLeaf)) {
                 return 0;
             }
             values.add(leaf);
+            lastLeaf = leaf;
             return leaf.length;
         } catch (CorruptFrameException _) {
             store.notes().markDamaged(record);
@@ -130,10 +130,14 @@ final class ValueSample {
     private long locked(SlotStore store, LongSupplier work) {
         StripeLock lock = keyspace.lock(store.slot());
         lock.lock();
+        long result;
         try {
-            return work.getAsLong();
+            result = work.getAsLong();
         } finally {
             lock.unlock();
         }
+        values.forEach(consumer);
+        values.clear();
+        return result;
     }
 }

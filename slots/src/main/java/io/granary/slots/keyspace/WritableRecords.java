@@ -63,7 +63,7 @@ abstract sealed class WritableRecords extends CompressedRecords permits SlotStor
     public final void keep(long record) {
         keep(record, 0, Long.MAX_VALUE);
         if (dictionary() != null && isSequence(record)) {
-            noteOpen(record, hash(record));
+            noteOpen(record, hash(record), savedBytes(record) > 0);
         }
     }
 

@@ -174,6 +174,61 @@ class CompressedValuesTest {
     }
 
     @Test
+    void valuesThatKeepBeingEditedStayOpenBesideABulkLoad() {
+        List.of("HSET h# a 1 b ~", "RPUSH feed# ~ ~ ~ ~ ~ ~ ~ ~ ~ ~", "SET bits# ~~~~~").forEach(request -> repeat(100, request));
+        compression.openBytesMax(OPEN_BYTES / 4);
+        compression.reopenedBytesMax(16 * OPEN_BYTES);
+        long attempted = compression.attemptedBytes();
+        for (int second = 5; second <= 50; second += 5) {
+            List.of("HINCRBY h# a 1", "LPUSH feed# ~", "LTRIM feed# 0 9", "SETBIT bits# 1 0", "BITOP OR union bits# bits1")
+                    .forEach(request -> repeat(100, request));
+            IntStream.range(second, second + 5).forEach(now -> compression.closeIdle(now * 1000L, () -> false));
+        }
+        assertThat(compression.attemptedBytes()).isEqualTo(attempted);
+
+        long reopened = compression.reopenedBytes();
+        repeat(500, "HSET new# b ~");
+        assertThat(compression.reopenedBytes()).isEqualTo(reopened);
+        compression.reopenedBytesMax(OPEN_BYTES);
+        compression.closeIdle(55_000, () -> false);
+        assertThat(compression.reopenedBytes()).isBetween(OPEN_BYTES / 2L, (long) OPEN_BYTES);
+        IntStream.range(56, 90).forEach(now -> compression.closeIdle(now * 1000L, () -> false));
+        assertThat(compression.openBytes()).isZero();
+    }
+
+    @Test
+    void aReadOfBitsOpensItsStringButCompressesNoOther() {
+        compression.openBytesMax(OPEN_BYTES);
+        compression.reopenedBytesMax(OPEN_BYTES);
+        for (String request : List.of("GETBIT bits# 1", "BITCOUNT bits#", "BITPOS bits# 1", "BITFIELD_RO bits# GET u8 0")) {
+            repeat(150, "SET bits# ~~~~~");
+            IntStream.range(0, 40).forEach(now -> compression.closeIdle(now * 1000L, () -> false));
+            long attempted = compression.attemptedBytes();
+            repeat(150, request);
+            assertThat(compression.openBytes()).as(request).isBetween(OPEN_BYTES * 3L / 2, OPEN_BYTES * 2L);
+            assertThat(compression.attemptedBytes()).as(request).isEqualTo(attempted);
+        }
+    }
+
+    @Test
+    void aWalkMeasuresItsOwnGrowth() {
+        fill();
+        finishWork();
+        long before = store.bytes();
+        compression.set(0, null);
+        for (int step = 0; step < 100 && !compression.isGrowing(); step++) {
+            compression.walk();
+        }
+        long grown = store.bytes() - before;
+        repeat(100, "SET new# ~");
+        assertThat(compression.grownBytes()).isPositive().isEqualTo(grown);
+
+        compression.set(0, FIRST);
+        compression.walk();
+        assertThat(compression.isGrowing()).isFalse();
+    }
+
+    @Test
     void aBacklogCompressesEachLeafOnce() {
         compression.openBytesMax(4 * OPEN_BYTES);
         repeat(1000, "RPUSH queue ~");

@@ -71,7 +71,8 @@ class CompressedCopiesTest extends TwoSites {
             storedBytes = info.number("compression_plain_bytes") - savedBytes;
             assertThat(storedBytes).isLessThan(3 * MB);
             assertThat(info.number("compression_pending_slots")).isZero();
-            // open values are compressed after two seconds
+            assertThat(info.number("compression_open_bytes")).isZero();
+            // a training may be about to end
             Thread.sleep(3000);
             assertThat(memory(eu, eu.owner(SLOT)).number(SAVED)).isEqualTo(savedBytes);
         });

@@ -3,7 +3,7 @@ package io.granary.node.features.compression;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.node.changes.CompressionEntry;
-import io.granary.node.condition.GroupFigures;
+import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.features.compression.ValueCompression.Services;
 import io.granary.node.system.HumanBytes;
@@ -11,7 +11,6 @@ import io.granary.node.zstd.Zstd;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.SlotStore;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,21 +27,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotStates {
 
-    /** The assumed growth of flushed keys or of a memory group without compression. Their plain sizes are not counted. */
+    /** The assumed growth of flushed keys without compression. Their plain sizes are not counted. */
     private static final int ASSUMED_GROWTH = 8;
+    /** A failed attempt to turn compression off is repeated when the data have shrunk by this part. */
+    private static final int RETRY_DIVISOR = 16;
 
     private final Keyspace keyspace;
     private final NodeCondition condition;
+    private final MemoryGuard memory;
     private final Services services;
     private boolean announced;
-    /** The most common dictionary, until the last value is expanded. */
-    private byte[] latest = new byte[0];
-    /** Whether the values expand because another node has decided so. */
-    private boolean inherited;
+    /** The compressed slots before the running walk began. */
+    private List<CompressionEntry> former = List.of();
+    /** Whether the node evicts keys, so that it can turn compression off. */
+    private boolean evicting;
+    private volatile @Nullable Failure failure;
+
+    /** An attempt to turn compression off, with the limits and the data for which it has failed. */
+    private record Failure(String reason, int limitsVersion, long plainBytes) {}
 
     SlotStates(Keyspace keyspace, Services services) {
         this.keyspace = keyspace;
         this.condition = services.condition();
+        this.memory = services.memory();
         this.services = services;
     }
 
@@ -71,8 +77,12 @@ final class SlotStates {
 
     /** The dictionaries of the slots, the most common one first. */
     List<byte[]> dictionaries() {
-        return present().stream().sorted(Comparator.comparingInt(state -> -state.slots().size()))
-                .flatMap(state -> Stream.ofNullable(state.dictionary())).toList();
+        return dictionariesOf(present()).toList();
+    }
+
+    private static Stream<byte[]> dictionariesOf(List<CompressionEntry> states) {
+        return states.stream().sorted(Comparator.comparingInt(state -> -state.slots().size()))
+                .flatMap(state -> Stream.ofNullable(state.dictionary()));
     }
 
     /** Why this node cannot compress, or null. */
@@ -84,22 +94,17 @@ final class SlotStates {
 
     /** Why the data cannot grow by so many bytes, or null. */
     @Nullable String refusalToGrow(long bytes) {
-        long missing = bytes <= 0 ? 0 : services.memory().missingBytes(bytes);
+        long missing = bytes <= 0 ? 0 : memory.missingBytes(bytes);
         return missing == 0 ? null
                 : "the data would need " + HumanBytes.of(missing) + " more memory than this node has. Raise its limit, or delete keys";
     }
 
-    /** Why the plain data would not fit into the node, a memory group or a connected replica, or null. */
+    /** Why the plain data would not fit into the node or a connected replica, or null. A cache evicts the keys that do not fit. */
     @Nullable String refusalToExpand() {
         long saved = keyspace.compression().savedBytes();
-        for (GroupFigures group : services.memory().groups().figures()) {
-            long plain = group.bytes() + Math.min(saved, ASSUMED_GROWTH * group.bytes());
-            if (saved > 0 && group.limitBytes() > 0 && plain > group.limitBytes()) {
-                return "the memory group " + group.name() + " may need " + HumanBytes.of(plain) + " on this node. Raise its limit";
-            }
-        }
-        String own = refusalToGrow(saved);
-        long plainBytes = keyspace.usedMemory() + saved;
+        boolean isCache = memory.canEvict();
+        String own = isCache ? null : refusalToGrow(saved);
+        long plainBytes = keyspace.usedMemory() + (isCache ? Math.min(saved, memory.headroomBytes()) : saved);
         return own != null || saved == 0 ? own : services.readers().tooSmallFor(plainBytes).map(replica -> "the data would take "
                 + HumanBytes.of(plainBytes) + ", which the replica " + replica + " cannot hold. Raise its limit, or delete keys")
                 .orElse(null);
@@ -107,7 +112,7 @@ final class SlotStates {
 
     /** Ends the compression that a replica has chosen for a load. Its primary knows nothing of it. Returns a reason against it, or null. */
     @Nullable String turnOffLocally() {
-        String refusal = refusalToExpand();
+        String refusal = refusalToGrow(keyspace.compression().savedBytes());
         if (refusal == null && !condition.scriptsBusy()) {
             keyspace.lockAll();
             try {
@@ -121,27 +126,54 @@ final class SlotStates {
         return refusal;
     }
 
-    /** The most by which an entry can let the data grow. All locks are held. */
-    long savedBytesAtStake(CompressionEntry entry) {
-        return CompressionEntry.of(keyspace, entry.slots()).stream()
-                .filter(state -> state.dictionary() != null && !Arrays.equals(state.dictionary(), entry.dictionary()))
-                .flatMap(state -> IntStream.of(state.slots().toArray()).mapToObj(keyspace::stores))
-                .flatMap(List::stream).mapToLong(SlotStore::savedBytes).sum();
+    /** Follows the states on each tick. A replica does so too, because it may be promoted during a walk. */
+    void review(boolean turnsOff) {
+        List<CompressionEntry> states = keyspace.compression().isOn() ? present() : List.of();
+        if (!keyspace.compression().isWalking()) {
+            former = states;
+        }
+        if (!turnsOff) {
+            evict(false);
+        }
     }
 
-    /** Follows the states on each tick. A promoted replica resumes compression if the plain data of its former primary do not fit here. */
-    void review() {
-        if (keyspace.compression().isOn()) {
-            latest = dictionaries().stream().findFirst().orElse(latest);
-            inherited = false;
-        } else if (!keyspace.compression().isWalking()) {
-            latest = latest.length == 0 ? latest : new byte[0];
-            inherited = false;
-        } else if (!areOwn()) {
-            inherited = true;
-        } else if (inherited) {
-            inherited = refusalToGrow(keyspace.compression().savedBytes()) != null && turnOn() == null;
+    /** The entries that undo the change behind the running walk. Slots that were imported since then keep their state. */
+    private List<CompressionEntry> reversal() {
+        Optional<CompressionEntry> changed = present().stream().max(Comparator.comparingInt(state -> state.slots().size()));
+        return changed.stream().flatMap(now -> former.stream()
+                .filter(state -> state.dictionary() != null && !Arrays.equals(state.dictionary(), now.dictionary()))
+                .map(state -> new CompressionEntry(state.slots().and(now.slots()), state.dictionary())))
+                .filter(entry -> !entry.slots().isEmpty()).toList();
+    }
+
+    boolean canRevert() {
+        return areOwn() && !reversal().isEmpty();
+    }
+
+    /** Returns to the dictionaries from before the running walk. Returns false if the node may not log that now. */
+    boolean revert(String reason) {
+        boolean wasOff = !keyspace.compression().isOn();
+        if (!log(this::reversal)) {
+            return false;
         }
+        services.log().warning("Returning to the former compression dictionary: " + reason);
+        if (wasOff) {
+            fail(reason);
+        }
+        return true;
+    }
+
+    private void fail(String reason) {
+        failure = new Failure(reason, memory.version(), plainBytes());
+    }
+
+    /** Allows another attempt to turn compression off. From any thread. */
+    void forgetFailure() {
+        failure = null;
+    }
+
+    private long plainBytes() {
+        return keyspace.usedMemory() + keyspace.compression().savedBytes();
     }
 
     /** Why the slots have to keep their state for UNDO FLUSHALL, or null. */
@@ -161,21 +193,45 @@ final class SlotStates {
             return null;
         }
         String refusal = refusalToCompress();
+        byte[] latest = Stream.concat(dictionariesOf(present()), dictionariesOf(former)).findFirst().orElse(new byte[0]);
         if (refusal == null && change(Objects::isNull, latest)) {
             services.log().notice("Compression is on");
         }
         return refusal;
     }
 
-    /** As {@link #turnOn}, in the other direction. */
+    /**
+     * As {@link #turnOn}, in the other direction. A cache evicts first. Otherwise a file or a full sync during the walk would not fit,
+     * because a load does not compress the slots that are off.
+     */
     @Nullable String turnOff() {
+        Failure last = failure;
+        if (last != null && last.limitsVersion == memory.version() && plainBytes() > last.plainBytes - last.plainBytes / RETRY_DIVISOR) {
+            return last.reason;
+        }
         String refusal = refusalToExpand();
+        if (refusal != null && evicting && !memory.canEvict()) {
+            // the keys that may not be evicted do not fit, so further attempts would only empty the cache again
+            fail(refusal);
+        }
         refusal = refusal == null ? refusalForUndo() : refusal;
+        boolean fits = refusalToGrow(keyspace.compression().savedBytes()) == null;
         // Writes count plain bytes only while all slots are off.
-        if (refusal == null && keyspace.hidden().isEmpty() && !keyspace.isFlushing() && change(Objects::nonNull, null)) {
+        if (refusal == null && fits && keyspace.hidden().isEmpty() && !keyspace.isFlushing() && change(Objects::nonNull, null)) {
             services.log().notice("Compression is off");
         }
+        evict(refusal == null && !fits);
         return refusal;
+    }
+
+    private void evict(boolean on) {
+        if (on != evicting) {
+            evicting = on;
+            memory.countPlainBytes(on);
+            if (on) {
+                services.log().notice("Evicting keys until the others fit without compression");
+            }
+        }
     }
 
     /** Gives all slots a dictionary. Returns false if the node may not log that now. */

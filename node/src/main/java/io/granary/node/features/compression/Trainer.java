@@ -20,12 +20,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the dictionary of a primary, one at a time. A thread draws two samples, trains with one, and makes a {@link Choice} with the
+ * Replaces the dictionary of a primary, one at a time. A thread draws two samples, trains with one, and runs a {@link Trial} with the
  * other. The next tick adopts the result. Ticks run on one event loop; any thread may call the other methods.
  */
 final class Trainer {
 
-    private static final int TEST_BYTES = DictionaryTraining.SAMPLE_BYTES / 4;
 
     private final Keyspace keyspace;
     private final Compression compression;
@@ -42,6 +41,7 @@ final class Trainer {
     private final AtomicLong trainings = new AtomicLong();
     private final AtomicLong adoptions = new AtomicLong();
     private long flushesSeen;
+    private boolean expectsGain;
     private volatile long answeredRequests;
     private volatile String problem = "";
     private volatile @Nullable Training training;
@@ -94,11 +94,26 @@ final class Trainer {
         return requests.get() != answeredRequests;
     }
 
+    /** Whether the only purpose of the running walk is to save memory. */
+    boolean expectsGain() {
+        return expectsGain;
+    }
+
+    /** Notes that the node has returned to the former dictionary. */
+    void reverted(String reason) {
+        problem = reason;
+        expectsGain = false;
+        schedule.reverted(services.clock().nanos());
+    }
+
     /** @param decides whether this node chooses its dictionaries */
     void tick(boolean decides) {
-        if (!retired.isEmpty()) {
-            retired.retainAll(states.dictionaries());
+        // until the walk ends, the node may return to a retired dictionary
+        if (!compression.isWalking()) {
+            retired.removeIf(each -> !states.dictionaries().contains(each));
+            expectsGain = false;
         }
+        expectsGain &= decides;
         Training running = training;
         if (running != null) {
             if (!running.thread.isAlive() && (!decides || conclude(running))) {
@@ -166,17 +181,14 @@ final class Trainer {
             problem = "the training was interrupted";
         } else if ((ended.replaces || (choice.plainBytes() > 0 && !choice.isLoss()))
                 && ended.present.stream().anyMatch(each -> !Arrays.equals(each, choice.dictionary()))) {
-            String refusal = states.refusalToGrow(choice.growthBytes(keyspace.usedMemory()));
-            if (refusal != null) {
-                problem = "with the new dictionary, " + refusal;
-            } else if (states.adopt(choice.dictionary())) {
-                adopted = true;
-                adoptions.incrementAndGet();
-                services.log().notice("Recompressing with a dictionary of " + choice.dictionary().length + " bytes: a sample of "
-                        + choice.plainBytes() + " bytes takes " + choice.chosenBytes() + " instead of " + choice.presentBytes());
-            } else {
+            if (!states.adopt(choice.dictionary())) {
                 return false;
             }
+            adopted = true;
+            expectsGain = !ended.replaces && choice.chosenBytes() < choice.presentBytes();
+            adoptions.incrementAndGet();
+            services.log().notice("Recompressing with a dictionary of " + choice.dictionary().length + " bytes: a sample of "
+                    + choice.plainBytes() + " bytes takes " + choice.chosenBytes() + " instead of " + choice.presentBytes());
         }
         if (choice != null && ended.replaces) {
             // the present values may give the same dictionary again
@@ -223,7 +235,9 @@ final class Trainer {
             budget.reserve(memoryBytes);
             try {
                 byte[] trained = DictionaryTraining.train(compression.sample(random, DictionaryTraining.SAMPLE_BYTES), random);
-                choice = Choice.of(compression.sample(random, TEST_BYTES), present, trained, replaces);
+                Trial trial = new Trial(present, trained, replaces);
+                compression.sample(random, trial.sampleBytes(), trial::add);
+                choice = trial.choice();
             } catch (HeldLongException _) {
                 // a script is busy
             } finally {

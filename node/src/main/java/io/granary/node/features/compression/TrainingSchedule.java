@@ -66,6 +66,12 @@ final class TrainingSchedule {
         dictionariesBefore = data.dictionaries;
     }
 
+    /** A dictionary that has enlarged the data has cost two walks, so the longest pause follows. */
+    void reverted(long nowNanos) {
+        pauseNanos = PAUSE_NANOS_MAX;
+        endedNanos = nowNanos;
+    }
+
     void ended(boolean adopted, long nowNanos) {
         dictionariesBefore = adopted ? 1 : dictionariesBefore;
         pauseNanos = Math.clamp(adopted ? 0 : 2 * pauseNanos, PAUSE_NANOS_MIN, PAUSE_NANOS_MAX);

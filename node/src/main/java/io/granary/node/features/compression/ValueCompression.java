@@ -75,7 +75,7 @@ public final class ValueCompression implements NodeFeature {
         enabled = configuration.flag("compression");
         states = new SlotStates(keyspace, services);
         trainer = new Trainer(keyspace, states, services);
-        recompression = new Recompression(keyspace, services);
+        recompression = new Recompression(keyspace, states, trainer, services);
         keyspace.compression().codecs(new Zstd()::codec);
         enabled.onChange(this::checkDirective);
     }
@@ -85,6 +85,7 @@ public final class ValueCompression implements NodeFeature {
         if (reason != null) {
             throw new BadValueException(reason);
         }
+        states.forgetFailure();
     }
 
     @Override
@@ -109,9 +110,9 @@ public final class ValueCompression implements NodeFeature {
     }
 
     private void tick() {
-        states.review();
         boolean on = enabled.value();
         boolean decides = (on || keyspace.compression().isOn()) && states.areOwn();
+        states.review(decides && !on);
         states.announce(decides);
         if (decides) {
             refusal = on ? states.turnOn() : states.turnOff();
@@ -130,6 +131,9 @@ public final class ValueCompression implements NodeFeature {
                     "cannot turn compression " + (enabled.value() ? "on: " : "off: ") + reason));
         } else if (ignored != null && services.condition().replica()) {
             report.add(Problem.of(ProblemCode.COMPRESSION_REFUSED, Effect.AT_RISK, "cannot compress as its primary does: " + ignored));
+        } else if (recompression.lacksMemory()) {
+            report.ifLasting().add(Problem.of(ProblemCode.COMPRESSION_REFUSED, Effect.AT_RISK,
+                    "cannot convert its remaining values, because they would exceed its memory limit"));
         }
     }
 
@@ -160,10 +164,8 @@ public final class ValueCompression implements NodeFeature {
         if (!trusted && !mayTrain(call)) {
             throw new CommandException("NOPERM COMPRESSION SLOTS also needs the permission for 'compression|train'");
         }
-        String reason = trusted ? null : states.refusalToGrow(states.savedBytesAtStake(entry));
-        if (reason == null && !trusted && entry.dictionary() != null) {
-            reason = states.refusalToCompress();
-        }
+        String reason = trusted ? null
+                : entry.dictionary() == null ? states.refusalToGrow(keyspace.compression().savedBytes()) : states.refusalToCompress();
         if (reason != null) {
             throw Errors.err(reason);
         }

@@ -57,6 +57,10 @@ class ValueCompressionTest {
         return InfoText.of(client, "memory").number("compression_" + name);
     }
 
+    private static long dataBytes(Connection client) {
+        return InfoText.of(client, "memory").number("mem_budget_data");
+    }
+
     private static String status(Connection client, String field) {
         List<String> reply = client.ask("COMPRESSION", "STATUS").items().stream().map(Frame::text).toList();
         return reply.get(reply.indexOf(field) + 1);
@@ -114,15 +118,145 @@ class ValueCompressionTest {
             fillUp(client);
             assertThat(client.cli("CONFIG", "SET", "compression", "no")).containsPattern("would need [12].\\d+M more memory");
             assertThat(client.cli("COMPRESSION", "SLOTS", "0", "OFF")).contains("more memory");
-            client.ask("CONFIG", "SET", "maxmemory", "5mb", "memory-group", "cache pattern k* limit 2mb");
+            client.ask("CONFIG", "SET", "maxmemory", "5mb", "memory-group", "jobs pattern k* limit 2mb");
             eventually(() -> assertThat(client.cli("INFO", "memory")).contains("memory_groups_changing:0"));
-            assertThat(client.cli("CONFIG", "SET", "compression", "no")).contains("memory group cache may need");
-            client.configure("memory-group", "cache pattern k* limit 4mb");
+            client.configure("compression", "no");
+            eventually(() -> assertThat(client.cli("PROBLEMS")).contains("cannot turn compression off", "the memory group jobs"));
+            awaitCompressed(client, 5 * FEW);
 
-            assertThat(client.cli("CONFIG", "SET", "compression", "no", "maxmemory", "5mb")).isEqualTo("OK");
+            client.configure("memory-group", "jobs pattern k* limit 4mb");
             eventually(() -> assertThat(figure(client, "dictionaries")).isZero());
             assertThat(figure(client, "saved_bytes")).isZero();
             assertHas(client, SESSIONS, 5 * FEW);
+        }
+    }
+
+    @Simulated
+    void aFullCacheAndItsReplicaEndCompressionByEvicting() {
+        try (TestNode node = TestNode.start("--repl-diskless-sync-delay", "0", "--compression", "yes", "--maxmemory-policy", "allkeys-lru");
+                Connection client = node.connect(); TestNode other = TestNode.start("--replicaof", "127.0.0.1", "" + node.port(),
+                        "--compression", "yes", "--maxmemory-policy", "allkeys-lru"); Connection replica = other.connect()) {
+            fillUp(client);
+            awaitCompressed(replica, 5 * FEW);
+            replica.configure("maxmemory", "1500kb");
+
+            replica.configure("compression", "no");
+            client.configure("compression", "no");
+
+            for (Connection each : List.of(client, replica)) {
+                eventually(() -> assertThat(figure(each, "dictionaries")).isZero());
+                assertThat(dataBytes(each)).isBetween(1000L << 10, 1500L << 10);
+            }
+            assertThat(replica.cli("DBSIZE")).isEqualTo(client.cli("DBSIZE"));
+        }
+    }
+
+    @Simulated
+    void aMemoryGroupEvictsItsOwnKeysWhileTheyExpand() {
+        try (TestNode node = TestNode.start("--compression", "yes", "--memory-group", "cache pattern k* limit 1mb policy allkeys-lru");
+                Connection client = node.connect()) {
+            client.ask("SET", "other", SESSIONS.text(0));
+            fillUp(client);
+            client.ask("CONFIG", "SET", "maxmemory", "0", "compression", "no");
+            eventually(() -> assertThat(figure(client, "dictionaries")).isZero());
+            assertThat(dataBytes(client)).isBetween(900L << 10, 1200L << 10);
+            assertThat(client.ask("GET", "other").text()).isEqualTo(SESSIONS.text(0));
+        }
+    }
+
+    @Simulated
+    void aCacheWhosePermanentKeysDoNotFitKeepsCompressingAndCaching() throws InterruptedException {
+        try (TestNode node = TestNode.start("--compression", "yes", "--maxmemory-policy", "volatile-lru");
+                Connection client = node.connect()) {
+            fillUp(client);
+            client.ask("SET", "page", "x", "EX", "1000");
+            client.configure("compression", "no");
+            eventually(() -> assertThat(client.cli("PROBLEMS")).contains("cannot turn compression off"));
+
+            assertThat(client.cli("SET", "page", "x", "EX", "1000")).isEqualTo("OK");
+            Thread.sleep(3000);
+            assertThat(client.ask("GET", "page").text()).isEqualTo("x");
+            assertHas(client, SESSIONS, 5 * FEW);
+        }
+    }
+
+    /** Gives the slot a dictionary that fits none of its values, as a misleading sample would. */
+    private static void adoptWorseDictionary(Connection client) {
+        assertThat(client.ask(List.of(new CompressionEntry(SlotSet.ALL, JOBS.dictionary()).words())).text()).isEqualTo("OK");
+    }
+
+    @Simulated
+    void aPrimaryReturnsFromADictionaryThatEnlargesItsDataAndSoDoItsCopies() throws InterruptedException {
+        String[] durable = {"--dir", folder.toString(), "--appendonly", "yes", "--appendfsync", "always", "--compression", "yes",
+            "--repl-diskless-sync-delay", "0"};
+        try (TestNode node = TestNode.start(durable); Connection client = node.connect();
+                TestNode other = TestNode.start("--replicaof", "127.0.0.1", "" + node.port()); Connection replica = other.connect()) {
+            fillUp(client);
+            awaitCompressed(replica, 5 * FEW);
+            replica.configure("maxmemory", "1500kb");
+            Thread.sleep(200);
+            adoptWorseDictionary(client);
+            for (int i = 0; i < 500; i++) {
+                assertThat(List.of(dataBytes(client), dataBytes(replica))).allMatch(bytes -> bytes < (1600 << 10));
+                Thread.sleep(2);
+            }
+            assertThat(status(client, "problem")).contains("has enlarged the data");
+            awaitCompressed(client, 5 * FEW);
+            awaitCompressed(replica, 5 * FEW);
+            assertHas(replica, SESSIONS, 5 * FEW);
+        }
+        try (TestNode node = TestNode.start(durable); Connection client = node.connect()) {
+            awaitCompressed(client, 5 * FEW);
+            assertThat(InfoText.of(client, "stats").number("evicted_keys")).isZero();
+        }
+    }
+
+    @Simulated
+    void aSmallerReplicaStopsAtItsLimitIfItsPrimaryKeepsAWorseDictionary() {
+        try (TestNode node = TestNode.start("--repl-diskless-sync-delay", "0", "--compression", "yes"); Connection client = node.connect();
+                TestNode other = TestNode.start("--replicaof", "127.0.0.1", "" + node.port()); Connection replica = other.connect()) {
+            fillUp(client);
+            awaitCompressed(replica, 5 * FEW);
+            client.configure("maxmemory", "0");
+            replica.configure("maxmemory", "1500kb");
+            adoptWorseDictionary(client);
+
+            eventually(() -> assertThat(replica.cli("PROBLEMS")).contains("cannot convert its remaining values"));
+            assertThat(dataBytes(replica)).isLessThan(1600 << 10);
+            assertHas(replica, SESSIONS, 5 * FEW);
+        }
+    }
+
+    @Simulated
+    void editedValuesStayOpenUntilWritesNeedTheirMemory() throws InterruptedException {
+        try (TestNode node = TestNode.start("--compression", "yes"); Connection client = node.connect()) {
+            fillUp(client);
+            client.configure("maxmemory", "8mb");
+            Thread.sleep(200);
+            client.askAll(IntStream.range(0, 5 * FEW).mapToObj(i -> request("SETRANGE", "k" + i, "0", "x")).toList());
+            Thread.sleep(5000);
+            assertThat(figure(client, "open_bytes")).isGreaterThan(2 << 20);
+
+            assertThat(client.askAll(IntStream.range(0, 60).mapToObj(i -> request("SET", "large" + i, "x".repeat(95_000))).toList()))
+                    .noneMatch(Frame::isError);
+        }
+    }
+
+    @Simulated
+    void aFullCacheEvictsUpToAnEighthForTheBitmapsThatItKeepsReading() throws InterruptedException {
+        try (TestNode node = TestNode.start("--compression", "yes", "--maxmemory-policy", "allkeys-lru");
+                Connection client = node.connect()) {
+            fillUp(client);
+            IntStream.range(0, 100).forEach(i -> client.ask("SET", "bits" + i, "0".repeat(4000)));
+            client.configure("maxmemory", Long.toString(dataBytes(client)));
+            Thread.sleep(200);
+            for (int round = 0; round < 40; round++) {
+                client.askAll(IntStream.range(0, 100).mapToObj(i -> request("GETBIT", "bits" + i, "1")).toList());
+                Thread.sleep(100);
+            }
+            long limit = InfoText.of(client, "memory").number("maxmemory");
+            assertThat(figure(client, "open_bytes")).isBetween(limit / 10, limit / 7);
+            assertThat(dataBytes(client)).isLessThan(limit + limit / 50);
         }
     }
 
