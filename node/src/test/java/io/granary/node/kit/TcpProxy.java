@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,7 @@ public final class TcpProxy implements AutoCloseable {
     private static final long UNLIMITED = Long.MAX_VALUE;
 
     private final ServerSocket listener;
-    private final int target;
+    private final IntSupplier targets;
     private final Supplier<Filter> filters;
     private final Set<Link> links = ConcurrentHashMap.newKeySet();
     private final AtomicInteger accepted = new AtomicInteger();
@@ -51,7 +52,12 @@ public final class TcpProxy implements AutoCloseable {
 
     /** Each connection gets a new filter. */
     public TcpProxy(int target, Supplier<Filter> filters) {
-        this.target = target;
+        this(() -> target, filters);
+    }
+
+    /** A load balancer: each connection also gets its own target port. */
+    public TcpProxy(IntSupplier targets, Supplier<Filter> filters) {
+        this.targets = targets;
         this.filters = filters;
         try {
             listener = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
@@ -179,7 +185,7 @@ public final class TcpProxy implements AutoCloseable {
 
         void connect() {
             try {
-                server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target), CONNECT_MS);
+                server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targets.getAsInt()), CONNECT_MS);
                 client.setTcpNoDelay(true);
                 server.setTcpNoDelay(true);
                 Thread.startVirtualThread(() -> forward(server, client, false));

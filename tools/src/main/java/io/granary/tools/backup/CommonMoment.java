@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Snapshots of all primaries that begin at one moment, at which no slot changes its owner.
  *
+ * <p>Each slot has exactly one owner, and each connection verifies the ID of that owner. So the snapshots have each slot exactly once.
+ *
  * <p>All primaries are asked at once. When all of them have begun, the owners of the slots must be the same as before. Otherwise,
  * or if a primary was busy and has begun much later than the others, all snapshots are given up and begin again. After the
  * beginning, slots may move: their keys are in the snapshot of the first owner.
@@ -112,15 +114,19 @@ final class CommonMoment implements AutoCloseable {
         return begun.length == 0 ? 0 : begun[begun.length - 1] - begun[0];
     }
 
-    /** Waits until all slots have an owner and no primary is making another snapshot, or until the timeout. */
+    /** Waits until each slot has exactly one owner and no primary is making another snapshot, or until the timeout. */
     private static Survey idle(Survey cluster, Access access) throws IOException {
         Survey[] last = new Survey[1];
         Deadline.inMs(access.timeoutMs()).await(() -> {
             last[0] = cluster.again(access);
-            return last[0].coveredSlots() == Slot.COUNT && last[0].primaries().stream().noneMatch(CommonMoment::makesSnapshot);
+            return last[0].coveredSlots() == Slot.COUNT && last[0].coveredTwice().isEmpty()
+                    && last[0].primaries().stream().noneMatch(CommonMoment::makesSnapshot);
         });
         if (last[0].coveredSlots() < Slot.COUNT) {
             throw new IOException((Slot.COUNT - last[0].coveredSlots()) + " slots have no owner that answers");
+        }
+        if (!last[0].coveredTwice().isEmpty()) {
+            throw new IOException("the slots " + last[0].coveredTwice() + " have several owners");
         }
         return last[0];
     }

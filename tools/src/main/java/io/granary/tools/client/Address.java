@@ -3,13 +3,15 @@ package io.granary.tools.client;
 import com.google.common.net.HostAndPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node listens for clients.
+ * Where a node listens for clients. Two addresses are equal if they have the same host and port.
  *
  * @param port 0 if unknown, with the node's ID as the host
+ * @param expected the node that each connection must reach; null if any node may answer
  */
-public record Address(String host, int port) {
+public record Address(String host, int port, @Nullable Identity expected) {
 
     public static final String LOOPBACK = "127.0.0.1";
     private static final int UNKNOWN = 0;
@@ -18,6 +20,10 @@ public record Address(String host, int port) {
         if (port < UNKNOWN || port > 65535) {
             throw new IllegalArgumentException("port " + port + " is not in 1..65535");
         }
+    }
+
+    public Address(String host, int port) {
+        this(host, port, null);
     }
 
     /** Stands for the address of a node that has none any more. */
@@ -50,10 +56,30 @@ public record Address(String host, int port) {
      */
     public Address resolved() {
         try {
-            return host.indexOf(':') >= 0 ? this : new Address(InetAddress.getByName(host).getHostAddress(), port);
+            return host.indexOf(':') >= 0 ? this : new Address(InetAddress.getByName(host).getHostAddress(), port, expected);
         } catch (UnknownHostException _) {
             return this;
         }
+    }
+
+    /** This address, for connections that fail if they reach another node. */
+    public Address expecting(Identity node) {
+        return new Address(host, port, node);
+    }
+
+    /** This address, for connections to whichever node answers there. */
+    public Address anyNode() {
+        return new Address(host, port);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Address address && host.equals(address.host) && port == address.port;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * host.hashCode() + port;
     }
 
     @Override

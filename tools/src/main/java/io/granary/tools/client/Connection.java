@@ -45,11 +45,18 @@ public final class Connection implements AutoCloseable {
         });
     }
 
-    /** Connects, and authenticates if a password is configured. A node that requires no password accepts any. */
+    /**
+     * Connects, authenticates if a password is configured, and verifies that the expected node answers. A node that requires no password
+     * accepts any.
+     */
     public static Connection open(Address address, Access access) throws IOException {
         Connection connection = new Connection(access.connect(address));
         try {
             connection.authenticate(access);
+            Identity expected = address.expected();
+            if (expected != null && !expected.isAt(connection)) {
+                throw new WrongNodeException(expected);
+            }
             return connection;
         } catch (IOException e) {
             connection.close();
@@ -80,7 +87,12 @@ public final class Connection implements AutoCloseable {
 
     /** Connects to a node. {@code timeoutMs} limits the connection attempt, and then the wait for each piece of a reply. */
     public static Connection open(Address address, int timeoutMs) throws IOException {
-        return new Connection(Access.within(timeoutMs).connect(address));
+        return open(address, Access.within(timeoutMs));
+    }
+
+    /** For a caller that reads the replies itself. No reply of this object may be pending. */
+    Socket socket() {
+        return socket;
     }
 
     /** The longest argument that the node accepts: {@code proto-max-bulk-len}. Redis's default if the user may not ask. */

@@ -27,9 +27,7 @@ public final class Payloads implements AutoCloseable {
 
     /** Uses a standalone server inside a cluster from now on. */
     public void useStandaloneServer(int server, Access access) throws IOException {
-        require(server == 0 ? connection.ask("CLUSTER", "STANDALONE", "1", "127.0.0.1:0", "no")
-                : connection.ask("CLUSTER", "STANDALONE", "2", Integer.toString(server), "127.0.0.1:0", "no"));
-        connection.authenticate(access);
+        connection.useStandaloneServer(server, access);
     }
 
     public void select(int index) throws IOException {

@@ -28,32 +28,20 @@ public final class SyncConnection implements AutoCloseable {
     private static final String STREAMED = "$EOF:";
     private static final int LINE_BYTES_MAX = 64 * 1024;
 
+    private final Connection setup;
     private final Socket socket;
     private final InputStream in;
 
     /** @param access its timeout limits each wait for data; a primary that is busy with a snapshot sends an empty line each second */
     public SyncConnection(Address primary, Access access) throws IOException {
-        socket = access.connect(primary);
-        try {
-            in = new BufferedInputStream(socket.getInputStream(), PIECE_BYTES);
-            authenticate(access);
-        } catch (IOException e) {
-            socket.close();
-            throw e;
-        }
+        setup = Connection.open(primary, access);
+        socket = setup.socket();
+        in = new BufferedInputStream(socket.getInputStream(), PIECE_BYTES);
     }
 
-    void authenticate(Access access) throws IOException {
-        if (access.password() != null) {
-            String reply = access.user() == null
-                    ? ask("AUTH", access.password()) : ask("AUTH", access.user(), access.password());
-            Access fallback = access.after(reply);
-            if (fallback != null) {
-                authenticate(fallback);
-            } else if (reply.startsWith("-") && !ErrorText.NO_PASSWORD_SET.isIn(reply)) {
-                throw new IOException(reply.substring(1));
-            }
-        }
+    /** As {@link Connection#useStandaloneServer}. No reply may be pending. */
+    void useStandaloneServer(int server, Access access) throws IOException {
+        setup.useStandaloneServer(server, access);
     }
 
     /** Sends a request, and does not wait for an answer. */

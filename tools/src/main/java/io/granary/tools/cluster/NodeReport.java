@@ -10,6 +10,8 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
+import io.granary.tools.client.Identity;
+import io.granary.tools.client.WrongNodeException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The report of one node about itself, or the reason why it could not be queried.
  *
- * @param address the address at which the node was queried
+ * @param address the address at which the node was queried. If the node has answered, connections to it expect this node
  * @param contact whether the node has answered. If not, all following values are unknown
  * @param self the node's entry about itself; for a node that could not be queried, the entry of another node about it. Null if
  *     there is neither: see {@link #hasEntry}
@@ -63,7 +65,8 @@ public record NodeReport(
         List<NodeProblem> told = null;
         boolean answered = false;
         InfoText info = NOTHING;
-        try (Connection connection = Connection.open(address, access)) {
+        // The replies identify the node. A separate question would wait for a pause, or fail during a load.
+        try (Connection connection = Connection.open(address.anyNode(), access)) {
             told = askProblems(connection);
             answered = true;
             if (holdsAllCommands(told)) {
@@ -73,13 +76,22 @@ public record NodeReport(
             List<NodeEntry> known = member ? NodeEntry.parseAll(connection.text("CLUSTER", "NODES")) : List.of();
             NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
+            Identity identity = self == null ? new Identity.RunId(info.text("run_id")) : new Identity.NodeId(self.id());
+            if (address.expected() != null && !address.expected().equals(identity)) {
+                return unanswered(address, Contact.after(new WrongNodeException(address.expected()), access), null, null);
+            }
             InfoText cluster = InfoText.parse(member ? connection.text("CLUSTER", "INFO") : "cluster_state:ok");
             VoterReport voters = cluster.number("cluster_voters") < 0 ? null : VoterReport.parse(connection.call("CLUSTER", "VOTERS"));
-            return new NodeReport(address, new Contact.Answered(), self, known, cluster, info, Databases.keys(info), told, voters);
+            return new NodeReport(
+                    address.expecting(identity), new Contact.Answered(), self, known, cluster, info, Databases.keys(info), told, voters);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            return new NodeReport(address, contact(Contact.after(e, access), answered, info), null, List.of(), NOTHING, NOTHING, -1,
+            return unanswered(address, contact(Contact.after(e, access), answered, info), null,
                     answered && told == null ? List.of() : told);
         }
+    }
+
+    private static NodeReport unanswered(Address address, Contact contact, @Nullable NodeEntry entry, @Nullable List<NodeProblem> told) {
+        return new NodeReport(address, contact, entry, List.of(), NOTHING, NOTHING, -1, told);
     }
 
     /** Adds to the failure of a question what the earlier questions have shown. */
@@ -116,9 +128,8 @@ public record NodeReport(
      */
     static NodeReport silent(NodeEntry entry, @Nullable NodeReport there) {
         return there == null || there.reachable()
-                ? new NodeReport(Address.unknown(entry.id()), new Contact.Down("its address is not known"), entry, List.of(),
-                        NOTHING, NOTHING, -1, null)
-                : new NodeReport(there.address, there.contact, entry, List.of(), NOTHING, NOTHING, -1, there.told);
+                ? unanswered(Address.unknown(entry.id()), new Contact.Down("its address is not known"), entry, null)
+                : unanswered(there.address, there.contact, entry, there.told);
     }
 
     /** What is wrong with the node: what it says itself, or else what its other replies reveal. */

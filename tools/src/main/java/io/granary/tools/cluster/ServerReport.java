@@ -54,7 +54,7 @@ public final class ServerReport {
         return new Survey(known.stream().map(entry -> {
             Address place = Objects.requireNonNull(entry.address());
             NodeReport report = place.equals(top.address()) ? top : place.equals(address) ? first : ask(place, access);
-            return new NodeReport(place, report.contact(), entry, known, report.cluster(), report.info(), keys(report, top),
+            return new NodeReport(report.address(), report.contact(), entry, known, report.cluster(), report.info(), keys(report, top),
                     ofServer(report.told()));
         }).toList(), access.caller());
     }

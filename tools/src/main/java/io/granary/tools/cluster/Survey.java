@@ -6,7 +6,9 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Caller;
+import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,6 +32,9 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     /** The minimum length of an abbreviated node ID. The abbreviation must also be unique. */
     private static final int PREFIX_LEAST = 4;
 
+    /** A random balancer sends so many connections to one of two nodes once in a million tries. */
+    private static final int PROBES = 20;
+
     private static final Comparator<NodeReport> BY_ADDRESS = Comparator
             .comparing((NodeReport report) -> report.address().host()).thenComparingInt(report -> report.address().port());
 
@@ -49,26 +54,31 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /**
      * Queries the given nodes, and all nodes that the first reachable one knows. Each node appears once, even if it has several
-     * addresses.
+     * addresses. A seed may be a load balancer, so it stays a node's address only if the node does not answer at its own.
      */
     public static Survey spreadingFrom(Collection<Address> seeds, Access access) {
-        Survey first = of(seeds, access);
+        Survey first = of(seeds.stream().map(Address::anyNode).toList(), access);
         Set<String> asked = first.answering().stream().map(NodeReport::id).collect(Collectors.toSet());
         List<NodeEntry> others = first.answering().stream().filter(report -> !report.isOutsider()).limit(1)
                 .flatMap(report -> report.known().stream()).filter(entry -> !asked.contains(entry.id()) && !entry.inHandshake()).toList();
         Map<Address, NodeReport> places = new LinkedHashMap<>();
         first.reports.forEach(report -> places.put(report.address(), report));
-        Set<Address> more = others.stream().map(NodeEntry::address)
+        // a node that knows no other may not know its own address either
+        Stream<NodeEntry> own = first.answering().stream().filter(report -> report.known().size() > 1).map(NodeReport::self);
+        Set<Address> more = Stream.concat(others.stream(), own).map(NodeEntry::address)
                 .filter(address -> address != null && !places.containsKey(address)).collect(Collectors.toSet());
         // a node of another cluster may have got the address of a member, and no command may reach it
         Set<String> members = Stream.concat(asked.stream(), others.stream().map(NodeEntry::id)).collect(Collectors.toSet());
+        Set<Address> ofOthers = others.stream().map(NodeEntry::address).collect(Collectors.toSet());
         of(more, access).reports.stream()
+                .filter(report -> ofOthers.contains(report.address()) || asked.contains(report.id()))
                 .filter(report -> !report.reachable() || report.isOutsider() || members.contains(report.id())
                         || report.known().stream().map(NodeEntry::id).anyMatch(members::contains))
                 .forEach(report -> places.put(report.address(), report));
 
         Map<String, NodeReport> reports = new LinkedHashMap<>();
-        places.values().stream().filter(NodeReport::reachable).forEach(report -> reports.putIfAbsent(report.id(), report));
+        places.values().stream().filter(NodeReport::reachable).forEach(report ->
+                reports.merge(report.id(), report, (seed, next) -> next.address().equals(next.self().address()) ? next : seed));
         others.forEach(entry -> reports.computeIfAbsent(
                 entry.id(), _ -> NodeReport.silent(entry, places.remove(entry.address()))));
         places.values().stream().filter(report -> !report.reachable())
@@ -96,6 +106,23 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         Survey survey = spreadingFrom(seeds, access);
         return survey.reports.stream().filter(ServerReport::isRefusedBy).findFirst()
                 .map(server -> ServerReport.survey(server.address(), access)).orElse(survey);
+    }
+
+    /**
+     * As {@link #of}, for addresses with which an operator names particular nodes.
+     *
+     * @throws IOException if an address leads to several nodes
+     */
+    public static Survey ofNamed(Collection<Address> addresses, Access access) throws IOException {
+        Survey survey = of(addresses, access);
+        for (NodeReport node : survey.answering()) {
+            boolean announced = node.address().resolved().equals(node.self().address());
+            if (!announced && of(Collections.nCopies(PROBES, node.address().anyNode()), access)
+                    .answering().stream().anyMatch(other -> !other.id().equals(node.id()))) {
+                throw new IOException(node.address() + " leads to several nodes, as a load balancer does; use the node's own address");
+            }
+        }
+        return survey;
     }
 
     /** The same nodes, asked again. A node that did not answer is left out. */

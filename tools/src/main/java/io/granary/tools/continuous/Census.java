@@ -93,7 +93,7 @@ final class Census implements AutoCloseable {
         boolean good = false;
         try {
             if (connection == null) {
-                connection = Connection.open(node, access);
+                connection = Connection.open(node.anyNode(), access);
                 connections.put(node, connection);
             }
             NodeAnswer answer = NodeAnswer.ask(node, connection);

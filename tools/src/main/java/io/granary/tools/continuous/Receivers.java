@@ -4,6 +4,8 @@ import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.backup.DiskFailure;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
+import io.granary.tools.client.Identity;
 import io.granary.tools.cluster.Reason;
 import io.granary.tools.continuous.Journal.Succession;
 import java.io.IOException;
@@ -143,7 +145,8 @@ final class Receivers implements AutoCloseable {
         if (continued != null && known.add(continued.folder())) {
             Thread.ofPlatform().daemon().name("check-recording").start(() -> check(continued));
         }
-        return new Receiver(primary.nodeId(), primary.address(), access, continued, continued == null ? 0 : shared(primary, continued),
+        Address address = primary.address().expecting(new Identity.NodeId(primary.nodeId()));
+        return new Receiver(primary.nodeId(), address, access, continued, continued == null ? 0 : shared(primary, continued),
                 this::newRecording);
     }
 

@@ -58,7 +58,7 @@ final class AddNodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Address address = options.address(newcomer).resolved();
+        Address address = options.nodes(List.of(newcomer)).getFirst().resolved();
         Survey survey = options.cluster(node).members();
         NodeReport fresh = Survey.of(List.of(address), options.access()).reports().getFirst();
         if (!fresh.reachable()) {

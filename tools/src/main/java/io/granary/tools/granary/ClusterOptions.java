@@ -177,8 +177,23 @@ final class ClusterOptions {
 
     /** The node that the user has named by its ID, a unique prefix of the ID, or its address. */
     NodeReport node(Survey survey, String name) throws IOException {
-        Optional<NodeReport> found = Words.isAddress(name) ? survey.find(address(name)) : survey.find(name);
+        Optional<NodeReport> found = Words.isAddress(name) ? nodeAt(survey, address(name)) : survey.find(name);
         return found.orElseThrow(() -> new IOException("no node " + name + " in this cluster; " + hint(survey, name)));
+    }
+
+    /** An address that no node announces, such as {@code localhost}, names the node that always answers there. */
+    private Optional<NodeReport> nodeAt(Survey survey, Address address) throws IOException {
+        Optional<NodeReport> found = survey.find(address);
+        if (found.filter(node -> !node.reachable() || node.address().equals(node.self().address())).isPresent()) {
+            return found;
+        }
+        String id = Survey.ofNamed(List.of(address), access()).reports().getFirst().id();
+        return survey.find(id).or(() -> found);
+    }
+
+    /** Parses addresses that each name one node. Connections to them expect the nodes that answer now. */
+    List<Address> nodes(List<String> texts) throws IOException {
+        return Survey.ofNamed(texts.stream().map(this::address).toList(), access()).reports().stream().map(NodeReport::address).toList();
     }
 
     private static String hint(Survey survey, String name) {

@@ -75,9 +75,10 @@ final class CreateCommand implements Callable<Integer> {
             screen.say("... waiting until all nodes answer");
             deadline.await(() -> Survey.of(addresses, options.access()).reachable());
         }
-        Survey survey = Survey.of(addresses, options.access());
+        Survey survey = Survey.ofNamed(addresses, options.access());
         Placement placement = placement(survey);
-        Formation formation = new Formation(addresses, placement, options.access(), text -> screen.say("... " + text));
+        List<Address> identified = survey.reports().stream().map(NodeReport::address).toList();
+        Formation formation = new Formation(identified, placement, options.access(), text -> screen.say("... " + text));
         Forecast forecast = Forecast.of(survey, placement, promise);
         voters |= forecast.needsVoters();
         if (formation.isFormed()) {

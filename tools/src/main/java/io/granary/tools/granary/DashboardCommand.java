@@ -84,7 +84,7 @@ final class DashboardCommand implements Callable<Integer> {
     /** The addresses of the nodes by their IDs. The rest of the survey is large in a large cluster, and is not kept. */
     private Map<String, Address> members() throws IOException {
         Map<String, Address> members = new LinkedHashMap<>();
-        options.withServers(node).members().reports().forEach(report -> members.put(report.id(), report.address()));
+        options.withServers(node).members().reports().forEach(report -> members.put(report.id(), report.address().anyNode()));
         return members;
     }
 

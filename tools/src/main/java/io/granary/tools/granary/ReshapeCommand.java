@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.shape.Shape;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -36,7 +37,8 @@ final class ReshapeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Usage.require(options.spec(), !options.nodeGiven(), "list all members as HOST:PORT, without -h, -p or -u");
         ReshapeRun run = new ReshapeRun(options, moving.style(), dryRun ? ReshapeRun.Mode.PLAN : ReshapeRun.Mode.ASK);
-        options.screen().print(run.run(members.stream().map(options::address).toList(), shape.shape(options.spec())));
+        Shape wanted = shape.shape(options.spec());
+        options.screen().print(run.run(options.nodes(members), wanted));
         return ExitCode.OK;
     }
 }

@@ -8,6 +8,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.ErrorText;
+import io.granary.tools.client.Identity;
 import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.MemoryLimit;
@@ -39,8 +40,8 @@ final class Source implements AutoCloseable {
     /** @param keepsKeys whether the server keeps the keys that were sent */
     Source(Address server, Access access, boolean keepsKeys) throws IOException {
         connection = Connection.open(server, access);
-        payloads = new Payloads(server, access);
         info = InfoText.parse(connection.text("INFO"));
+        payloads = new Payloads(server.expecting(new Identity.RunId(info.text("run_id"))), access);
         unfinished = keepsKeys ? null : new UnfinishedKeys(connection);
     }
 
