@@ -8,6 +8,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.Scrape;
+import io.granary.node.kit.TestNode;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -104,12 +105,24 @@ class RehearsingNodeTest {
         start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of());
 
         assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
-        int metrics = Scrape.open(client);
-        assertThat(Scrape.get(metrics, "/readyz").body()).isEqualTo("rehearsing\n");
+        assertThat(Scrape.get(Scrape.open(client), "/readyz").body()).isEqualTo("ok\n");
+        assertThat(InfoText.of(client, "server").number("rehearsing")).isOne();
         client.configure("rehearsal", "no");
 
         assertThat(logAtTheEnd()).contains("The rehearsal has ended early: it was turned off");
-        assertThat(Scrape.get(metrics, "/readyz").body()).isEqualTo("ok\n");
+    }
+
+    @Test
+    void aReplicaIsReadyAfterItsRehearsal() throws Exception {
+        try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0")) {
+            start(new Length(Integer.MAX_VALUE, TIMEOUT.toMillis()), List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
+            int metrics = Scrape.open(client);
+            await().atMost(TIMEOUT).until(() -> Scrape.get(metrics, "/readyz").body().equals("rehearsing\n"));
+            client.configure("rehearsal", "no");
+
+            assertThat(logAtTheEnd()).contains("it was turned off");
+            assertThat(Scrape.get(metrics, "/readyz").body()).isEqualTo("ok\n");
+        }
     }
 
     @Test

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /**
  * Checks whether clients can use the node: it has loaded its data, its cluster is up, a replica is in sync with its primary, and no other
  * site has replaced its data. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve
- * its slots. For the same reason, an owner of slots is ready during its rehearsal.
+ * its slots. For the same reason, a primary with slots or without a cluster is ready during its rehearsal.
  */
 public final class Readiness {
 
@@ -54,7 +54,7 @@ public final class Readiness {
         if (cluster != null && !cluster.ok()) {
             return "the cluster is down: " + cluster.downReason();
         }
-        if (cluster != null && !cluster.ownedBy(cluster.myself()).isEmpty()) {
+        if (cluster == null ? !condition.replica() : !cluster.ownedBy(cluster.myself()).isEmpty()) {
             return "";
         }
         // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
