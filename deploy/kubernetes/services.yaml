@@ -8,8 +8,6 @@ metadata:
     app.kubernetes.io/instance: granary
     app.kubernetes.io/name: granary
 spec:
-  # The granary CLI expects the same node each time that it connects to this address.
-  sessionAffinity: ClientIP
   selector: {app.kubernetes.io/name: granary}
   ports:
     - {name: redis, port: 6379, targetPort: redis}

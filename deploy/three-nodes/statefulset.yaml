@@ -61,6 +61,10 @@ spec:
             - $(MACHINE)
             - --cluster-announce-hostname
             - $(POD).granary-nodes.$(NAMESPACE).svc
+            - --cluster-announce-ip
+            - $(POD_IP)
+            - --replica-announce-ip
+            - $(POD_IP)
           env:
             # The credentials of the node and of the granary CLI.
             - name: GRANARY_PASSWORD
@@ -72,6 +76,9 @@ spec:
             - {name: GRANARY_PROMISE, value: "on"}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # A sidecar hides the source addresses of connections, from which the nodes would otherwise learn it.
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: MACHINE

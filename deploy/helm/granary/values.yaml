@@ -23,6 +23,14 @@ directives: {}
 # It must not change after the installation.
 fullnameOverride: ""
 
+# The values that a parent chart shares. image.registry and storage.className take precedence.
+global:
+  imageRegistry: ""
+  # Added to image.pullSecrets.
+  imagePullSecrets: []
+  # defaultStorageClass is a synonym.
+  storageClass: ""
+
 image:
   registry: ""
   repository: granary
@@ -102,7 +110,7 @@ backup:
 
 # The pods of the hooks, the backups and helm test.
 jobs:
-  # The default is the image of the nodes. It needs 0.6.0 or later.
+  # The default is the image of the nodes. It needs 0.7.0 or later.
   image: ""
   # A hook fails after this time without progress.
   timeoutSeconds: 600

@@ -5,16 +5,19 @@ enableServiceLinks: false
 securityContext:
   {{- $context := .Values.podSecurityContext }}
   {{- .Values.omitUserIds | ternary (omit $context "runAsUser" "runAsGroup" "fsGroup") $context | toYaml | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- $secrets := .Values.image.pullSecrets | default list }}
+{{- range (.Values.global).imagePullSecrets }}
+{{- $secrets = append $secrets (kindIs "map" . | ternary . (dict "name" .)).name }}
+{{- end }}
+{{- with uniq $secrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- range $field, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
-{{- if $value }}
-{{ toYaml (dict $field $value) }}
-{{- end }}
+{{- /* With client-side apply, only an explicit null removes a field that a failed upgrade has added. */}}
+{{- range list "nodeSelector" "tolerations" "priorityClassName" }}
+{{ toYaml (dict . (get $.Values . | default nil)) }}
 {{- end }}
 {{- end }}
 
@@ -123,6 +126,14 @@ spec:
           {{- .script | nindent 10 }}
       env:
         {{- include "granary.accessEnv" . | nindent 8 }}
+        {{- if .hook }}
+        - name: CONFIGURATION
+          value: |
+            {{- include "granary.directives" . | replace "$" "$$" | nindent 12 }}
+            {{- with include "granary.promise" . }}
+            cluster-promise {{ . }}
+            {{- end }}
+        {{- end }}
       resources:
         {{- toYaml .Values.jobs.resources | nindent 8 }}
       volumeMounts:

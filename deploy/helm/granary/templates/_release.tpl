@@ -5,11 +5,33 @@
 {{- end }}
 
 {{/*
-Selectors are immutable, and deploy/kubernetes selects by this label alone. With the full name as its value, a release named granary can
-adopt these pods, and their Services never select the pods of another release.
+The default name contains the release, so it selects no other pods. deploy/kubernetes has the same selector, so a release named granary can
+adopt its pods. A fullnameOverride may be the label of another chart's pods.
 */}}
 {{- define "granary.selector" -}}
-{app.kubernetes.io/name: {{ include "granary.name" . }}}
+{app.kubernetes.io/name: {{ include "granary.name" . }}
+{{- if not (has .Values.fullnameOverride (list "" "granary")) }}, app.kubernetes.io/instance: {{ quote .Release.Name }}{{ end }}}
+{{- end }}
+
+{{/* The running StatefulSet. It is empty before an installation, and for tools that render without a cluster, such as Argo CD. */}}
+{{- define "granary.live" -}}
+{{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "granary.name" .) | toJson }}
+{{- end }}
+
+{{/*
+The StatefulSet's "replicas", which is usually empty: only the Job NAME-post sets that field, so a skipped hook removes no pod.
+
+Without the field, Kubernetes would keep only one pod of a StatefulSet whose last manifest had it, and only one of the pods that a deleted
+StatefulSet has left. These two keep the field, but the template never lowers it.
+*/}}
+{{- define "granary.declaredReplicas" -}}
+{{- $live := include "granary.live" . | fromJson }}
+{{- $second := lookup "v1" "Pod" .Release.Namespace (print (include "granary.name" .) "-1") }}
+{{- $orphans := and (not $live) $second (not (dig "metadata" "deletionTimestamp" "" $second)) }}
+{{- if not (include "granary.isCluster" .) }}1
+{{- else if or $orphans (and $live (not (dig "metadata" "annotations" "granary.io/scaled-by" "" $live))) }}
+{{- max (dig "spec" "replicas" 0 $live) (include "granary.pods" .) }}
+{{- end }}
 {{- end }}
 
 {{/* Takes a list of the context and further labels. No label has a version, which would restart the pods with each new chart. */}}
@@ -64,9 +86,17 @@ labels:
 {{ .Values.storage.size | default (printf "%dGi" (divf (include "granary.memoryMi" .) 256 | ceil | max 8)) }}
 {{- end }}
 
+{{/* A global value does not apply to existing volumes of the default class, whose claim template is immutable. */}}
+{{- define "granary.storageClass" -}}
+{{- $class := .Values.storage.className | default (.Values.global).storageClass | default (.Values.global).defaultStorageClass }}
+{{- $claims := include "granary.live" . | fromJson | dig "spec" "volumeClaimTemplates" list }}
+{{- if or .Values.storage.className (not $claims) (first $claims).spec.storageClassName }}{{ $class | default "" }}{{ end }}
+{{- end }}
+
 {{- define "granary.image" -}}
 {{- with .Values.image }}
-{{- list .registry .repository | compact | join "/" }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- list (.registry | default ($.Values.global).imageRegistry) .repository | compact | join "/" }}
+{{- if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -80,6 +110,6 @@ granary.io/cluster: {{ ne .Values.shape "cache" | quote }}
 granary.io/tls: {{ quote .Values.tls.enabled }}
 {{- if include "granary.isCluster" . }}
 granary.io/storage-size: {{ include "granary.storage" . }}
-granary.io/storage-class: {{ .Values.storage.className | default "default" | quote }}
+granary.io/storage-class: {{ include "granary.storageClass" . | default "default" | quote }}
 {{- end }}
 {{- end }}

@@ -1,13 +1,14 @@
 {{- /*
 The Job NAME-pre runs before Helm changes anything. It refuses what cannot work, and empties the pods that will be removed. The Job
-NAME-post restarts outdated pods, and gives new pods their roles and slots.
+NAME-post scales the StatefulSet, restarts outdated pods, and gives new pods their roles and slots.
 
 Both compare the values with the live cluster, never with an earlier revision. So an installation, an adoption, an upgrade, a rollback
-and a retry are the same operation. Argo CD needs that, because it runs all of them as PreSync and PostSync.
+and a retry are the same operation. Argo CD needs that, because it cannot tell them apart. It runs NAME-post during the sync, because a
+PostSync hook would wait for the pods that this Job creates or repairs.
 */}}
 {{- $name := include "granary.name" . }}
 {{- $timeout := print "--timeout " (int .Values.jobs.timeoutSeconds) }}
-{{- $rollout := print "granary rollout " $name " " $timeout }}
+{{- $rollout := print `printf '%s' "$CONFIGURATION" | granary rollout ` $name " --check-config " $timeout }}
 {{- if include "granary.isCluster" . }}
 {{- $rollout = print $rollout " --shards " (include "granary.shards" .) " --replicas " (include "granary.replicasEach" .) }}
 {{- end }}
@@ -20,12 +21,15 @@ and a retry are the same operation. Argo CD needs that, because it runs all of t
 {{- if include "granary.isCluster" . }}
 {{- $pre = print $pre " --memory " .Values.memory }}
 {{- end }}
+{{- if not (include "granary.declaredReplicas" .) }}
+{{- $pre = print $pre " --scale" }}
+{{- end }}
 {{- range $annotation, $value := include "granary.fixed" . | fromYaml }}
 {{- $pre = print $pre " \\\n  --require " $annotation "=" $value }}
 {{- end }}
 
+{{- $post := print $rollout (include "granary.isCluster" . | empty | ternary "" " --scale") }}
 {{- /* The directive alone cannot weaken the promise of a running cluster. */}}
-{{- $post := $rollout }}
 {{- with include "granary.promise" . }}
 {{- $post = print $post "\ngranary promise " $name ":6379 " . " " $timeout }}
 {{- end }}
@@ -41,7 +45,7 @@ metadata:
     helm.sh/hook: {{ $phase }}-install,{{ $phase }}-upgrade,{{ $phase }}-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
-    argocd.argoproj.io/hook: {{ title $phase }}Sync
+    argocd.argoproj.io/hook: {{ eq $phase "pre" | ternary "PreSync" "Sync" }}
 spec:
   # A refusal is final, but the successor of an evicted pod resumes.
   backoffLimit: 0

@@ -6,8 +6,6 @@ metadata:
   name: {{ $name }}
   {{- include "granary.labels" (list .) | nindent 2 }}
 spec:
-  # The granary CLI expects the same node each time that it connects to this address.
-  sessionAffinity: ClientIP
   selector: {{ include "granary.selector" . }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}

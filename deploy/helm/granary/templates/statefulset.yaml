@@ -1,5 +1,12 @@
 {{- $name := include "granary.name" . }}
 {{- $isCluster := include "granary.isCluster" . }}
+{{- $replicas := include "granary.declaredReplicas" . }}
+{{- $annotations := include "granary.fixed" . | fromYaml }}
+{{- if not $replicas }}
+{{- $_ := set $annotations "granary.io/scaled-by" (print $name "-post") }}
+{{- end }}
+{{- /* The selector is immutable, and had no instance label before 0.7.0. */}}
+{{- $selector := include "granary.live" . | fromJson | dig "spec" "selector" "matchLabels" dict }}
 {{- $settings := list (include "granary.directives" .) (include "granary.tlsDirectives" .) (include "granary.secretData" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -7,16 +14,18 @@ metadata:
   name: {{ $name }}
   {{- include "granary.labels" (list .) | nindent 2 }}
   annotations:
-    {{- merge (include "granary.fixed" . | fromYaml) .Values.annotations | toYaml | nindent 4 }}
+    {{- merge $annotations .Values.annotations | toYaml | nindent 4 }}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ include "granary.pods" . }}
+  {{- with $replicas }}
+  replicas: {{ . }}
+  {{- end }}
   # The cluster bootstraps only once all pods are running.
   podManagementPolicy: Parallel
   # A rolling update would terminate a pod even if the other pod of its shard is down. The rollout evicts the pods instead.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
-    matchLabels: {{ include "granary.selector" . }}
+    matchLabels: {{ $selector | empty | ternary (include "granary.selector" .) (toJson $selector) }}
   template:
     metadata:
       {{- include "granary.labels" (list . .Values.podLabels) | nindent 6 }}
@@ -27,9 +36,13 @@ spec:
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       automountServiceAccountToken: false
       {{- include "granary.podSettings" . | nindent 6 }}
-      {{- with .Values.affinity }}
+      {{- if .Values.affinity }}
       affinity:
-        {{- toYaml . | nindent 8 }}
+        {{- range list "nodeAffinity" "podAffinity" "podAntiAffinity" }}
+        {{- toYaml (dict . (get $.Values.affinity . | default nil)) | nindent 8 }}
+        {{- end }}
+      {{- else }}
+      affinity: null
       {{- end }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
@@ -55,6 +68,10 @@ spec:
             - $(MACHINE)
             - --cluster-announce-hostname
             - $(POD).{{ $name }}-nodes.$(NAMESPACE).svc
+            - --cluster-announce-ip
+            - $(POD_IP)
+            - --replica-announce-ip
+            - $(POD_IP)
             {{- end }}
           env:
             {{- include "granary.accessEnv" . | nindent 12 }}
@@ -67,6 +84,9 @@ spec:
             - {name: GRANARY_PROMISE, value: {{ include "granary.promise" . | quote }}}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # A sidecar hides the source addresses of connections, from which the nodes would otherwise learn it.
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: MACHINE
@@ -139,7 +159,7 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
+        {{- with include "granary.storageClass" . }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:

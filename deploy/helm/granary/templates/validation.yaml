@@ -4,7 +4,20 @@
 {{- fail (printf "The name %s must begin with a letter, and have at most 45 of a-z, 0-9 and '-'. Set fullnameOverride." $name) }}
 {{- end }}
 
+{{- $foreign := dict "architecture" "shape" "cluster" "shape, shards and replicasEach" "master" "memory, cpu, storage and directives"
+    "replica" "replicasEach" "resources" "memory, cpu and cpuLimit" "metrics" "monitoring.podMonitor; each pod serves metrics on port 9121"
+    "persistence" "storage" "dataStorage" "storage" "commonConfiguration" "directives" "valkeyConfig" "directives" "commonLabels" "labels"
+    "service" "standaloneService" "imagePullSecrets" "image.pullSecrets" }}
+{{- range $value, $equivalent := $foreign }}
+{{- if hasKey $.Values $value }}
+{{- fail (printf "%s is a value of another chart. Use %s. See docs/operating/other-charts.md." $value $equivalent) }}
+{{- end }}
+{{- end }}
+
 {{- with .Values.auth }}
+{{- if hasKey . "enabled" }}
+{{- fail "Remove auth.enabled: authentication is always on. Set auth.existingSecret or auth.password." }}
+{{- end }}
 {{- if eq (empty .existingSecret) (empty .password) }}
 {{- fail "Set either auth.existingSecret or auth.password." }}
 {{- end }}
@@ -24,6 +37,9 @@
 {{- if and (has (include "granary.promise" .) (list "on" "zones")) (eq (include "granary.replicasEach" .) "0") }}
 {{- fail "Strong consistency needs a replica in each shard. Raise replicasEach, or set promise to off." }}
 {{- end }}
+{{- if not (regexMatch `^[1-9][0-9]*(Mi|(\.[0-9]+)?Gi)$` (toString .Values.memory)) }}
+{{- fail (printf "memory must be in Mi or Gi, such as 512Mi or 1Gi, not %v." .Values.memory) }}
+{{- end }}
 {{- if lt (include "granary.memoryMi" . | int) 256 }}
 {{- fail "memory must be at least 256Mi." }}
 {{- end }}
@@ -40,7 +56,7 @@
 
 {{- $derived := list "(standalone-|sentinel-)?(tls-)?port" "metrics-port" "tls-(cluster|replication)" "dir" "daemonize" "user"
     "requirepass" "(master|primary)auth" "previous-password" "availability-zone" "machine-name"
-    "cluster-(enabled|port|seed-nodes|init-.*|promise|node-timeout|bus-secret|announce-hostname)" }}
+    "cluster-(enabled|port|seed-nodes|init-.*|promise|node-timeout|bus-secret|announce-(hostname|ip))" "replica-announce-ip" }}
 {{- range $directive, $_ := .Values.directives }}
 {{- if regexMatch (printf "^(%s)$" (join "|" $derived)) $directive }}
 {{- fail (printf "Remove directives.%s: the chart derives it from other values." $directive) }}

@@ -86,6 +86,21 @@ public final class Configuration {
         return configuration;
     }
 
+    /**
+     * Checks the configuration of a node that runs elsewhere. Skips the directives that depend on its files and its environment.
+     *
+     * @throws ConfigFileException as the node would
+     */
+    public static void check(InputStream lines) throws ConfigFileException {
+        Configuration configuration = new Configuration();
+        List<String> skipped = List.of("include", "dir", "source", BusSecrets.PROTECTED_MODE);
+        new ConfigReader(configuration, new ConfigInput(lines, Map.of()), name -> !skipped.contains(name)).read(ServerArguments.of("-"));
+        String contradiction = configuration.contradiction(List.of());
+        if (contradiction != null) {
+            throw ConfigFileException.contradiction(contradiction);
+        }
+    }
+
     /** Reads arguments as those of {@code granary-server}, for nodes in tests: {@code "--port", "0", "--dir", folder}. */
     public static Configuration of(String... arguments) {
         try {

@@ -1,5 +1,8 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.ConfigFileException;
+import io.granary.node.config.Configuration;
+import io.granary.node.system.Version;
 import io.granary.tools.client.Address;
 import io.granary.tools.rollout.KubernetesApi;
 import io.granary.tools.rollout.Preparation;
@@ -13,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,6 +56,14 @@ final class RolloutCommand implements Callable<Integer> {
             description = "with --prepare, first delete this Job, which may still run an earlier rollout; needs get and delete on it")
     private @Nullable String earlierJob;
 
+    @Option(names = "--scale",
+            description = "set the number of pods from --shards and --replicas, after the surplus pods have left the cluster; needs patch "
+                    + "on the StatefulSet. With --prepare, only make sure that a manifest without replicas removes no pod")
+    private boolean scale;
+
+    @Option(names = "--check-config", description = "first read the new configuration from the standard input, and refuse an invalid one")
+    private boolean checkConfig;
+
     @Mixin
     private ShapeOptions shapeOptions = new ShapeOptions();
 
@@ -74,15 +86,19 @@ final class RolloutCommand implements Callable<Integer> {
         Usage.require(options.spec(), !options.nodeGiven(), "the StatefulSet names the nodes; use --node-port for their port");
         Usage.require(options.spec(), port >= 1 && port <= 65_535, "--node-port must be in 1..65535");
         Shape shape = shapeOptions.given() ? shapeOptions.shape(options.spec()) : null;
+        Usage.require(options.spec(), !scale || shape != null, "--scale needs --shards and --replicas");
         long limitBytes = memory == null ? 0 : bytes(memory);
+        if (checkConfig) {
+            checkConfiguration();
+        }
         Map<String, Object> facts = new LinkedHashMap<>(Map.of("ok", true));
         try (KubernetesApi api = new KubernetesApi(URI.create("https://" + apiServer()), account, options::deadline)) {
-            ReshardingMarker marker = new ReshardingMarker(api, name);
-            ReshapeRun reshape = new ReshapeRun(options, moving.style(), ReshapeRun.Mode.EXECUTE, marker::set);
+            if (scale && !prepare && shape != null) {
+                scale(api, shape);
+            }
             List<Address> members = prepare ? prepare(api, shape, limitBytes) : restart(api, facts);
             if (shape != null && !members.isEmpty()) {
-                facts.putAll(reshape.run(members, marker.isSet() ? shape : shape.keepingSlots()));
-                marker.clear();
+                facts.putAll(reshape(api, members, shape));
             }
         }
         options.screen().say(options.screen().good(prepare ? "The StatefulSet may change" : "All pods are up to date and ready"));
@@ -90,25 +106,56 @@ final class RolloutCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
+    private static void checkConfiguration() throws IOException {
+        try {
+            Configuration.check(System.in);
+        } catch (ConfigFileException refused) {
+            throw new IOException("no pod was restarted, because a node would not start:" + refused.report(Version.REDIS), refused);
+        }
+    }
+
+    private Map<String, Object> reshape(KubernetesApi api, List<Address> members, Shape shape) throws IOException {
+        ReshardingMarker marker = new ReshardingMarker(api, name);
+        Map<String, Object> facts = new ReshapeRun(options, moving.style(), ReshapeRun.Mode.EXECUTE, marker::set)
+                .run(members, marker.isSet() ? shape : shape.keepingSlots());
+        marker.clear();
+        return facts;
+    }
+
+    /** The Job that prepares a scale-in may have been skipped. So this Job drains the surplus pods, too, before it removes them. */
+    private void scale(KubernetesApi api, Shape shape) throws IOException {
+        int before = api.replicas(name);
+        if (before > shape.dataNodes()) {
+            Optional<Preparation> preparation = Preparation.of(api, name, Map.of(), port, options::access, options.deadline());
+            Optional<List<Address>> remaining = preparation.isEmpty() ? Optional.empty() : preparation.get().remaining(shape.dataNodes());
+            if (remaining.isPresent()) {
+                reshape(api, remaining.get(), shape);
+            }
+        }
+        if (before != shape.dataNodes()) {
+            options.screen().sayAlways("Scaling the StatefulSet from " + before + " to " + shape.dataNodes() + " pods");
+            api.scale(name, shape.dataNodes());
+        }
+    }
+
     /** Returns the members to which the cluster has to shrink; none if no member leaves. */
     private List<Address> prepare(KubernetesApi api, @Nullable Shape shape, long limitBytes) throws IOException {
         if (earlierJob != null) {
             api.cancelJob(earlierJob);
         }
+        if (scale) {
+            api.disownReplicas(name);
+        }
         Preparation preparation = Preparation.of(api, name, required, port, options::access, options.deadline()).orElse(null);
         if (preparation == null) {
-            Preparation.requireNoOrphan(api, name, shape == null ? 1 : shape.dataNodes());
+            Preparation.requireNoOrphan(api, name, shape == null || scale ? 1 : shape.dataNodes());
             return List.of();
         }
         preparation.requireLogin();
         if (limitBytes > 0) {
             preparation.requireCapacity(limitBytes, shape == null ? 1 : shape.shards());
         }
-        if (shape == null) {
-            return List.of();
-        }
-        preparation.readmit(shape.dataNodes(), options.screen()::sayAlways);
-        return preparation.remaining(shape.dataNodes()).orElse(List.of());
+        return shape == null ? List.of() : preparation.remaining(shape.dataNodes()).orElse(List.of());
     }
 
     private List<Address> restart(KubernetesApi api, Map<String, Object> facts) throws IOException {

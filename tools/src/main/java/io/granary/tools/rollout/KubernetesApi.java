@@ -2,6 +2,7 @@ package io.granary.tools.rollout;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,6 +35,7 @@ public final class KubernetesApi implements AutoCloseable {
     private static final long REPLY_BYTES_MAX = 32 << 20;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int POLL_MS = 500;
+    private static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
     private final URI server;
     private final Path account;
@@ -124,6 +126,46 @@ public final class KubernetesApi implements AutoCloseable {
         String selector = set.at("/spec/selector/matchLabels").properties().stream()
                 .map(label -> label.getKey() + "=" + label.getValue().asText()).collect(Collectors.joining(","));
         return Optional.of(StatefulSet.of(set, send(request("api/v1", "pods?labelSelector=" + encoded(selector)))));
+    }
+
+    /** The number of pods that a StatefulSet demands; 0 if it does not exist. */
+    public int replicas(String name) throws IOException {
+        return retrying(() -> send(request("apis/apps/v1", "statefulsets/" + encoded(name)))).at("/spec/replicas").asInt();
+    }
+
+    /** Sets the number of pods. The next apply may set it again without a conflict. */
+    public void scale(String name, int replicas) throws IOException {
+        retrying(() -> patchStatefulSet(name, JSON.valueToTree(Map.of("spec", Map.of("replicas", replicas)))));
+        disownReplicas(name);
+    }
+
+    /**
+     * Removes {@code replicas} from the records of server-side and client-side apply. Otherwise a manifest without this field would reset
+     * it to 1.
+     */
+    public void disownReplicas(String name) throws IOException {
+        retrying(() -> {
+            JsonNode metadata = send(request("apis/apps/v1", "statefulsets/" + encoded(name))).path("metadata");
+            ObjectNode patch = JSON.createObjectNode();
+            ObjectNode changed = patch.putObject("metadata").put("resourceVersion", metadata.path("resourceVersion").asText());
+            for (JsonNode manager : metadata.path("managedFields")) {
+                if (manager.path("fieldsV1") instanceof ObjectNode fields && fields.path("f:spec") instanceof ObjectNode spec
+                        && spec.without("f:replicas").isEmpty()) {
+                    fields.remove("f:spec");
+                }
+                changed.withArrayProperty("managedFields").add(manager);
+            }
+            JsonNode applied = JSON.readTree(metadata.path("annotations").path(LAST_APPLIED).asText());
+            if (applied.path("spec") instanceof ObjectNode spec && spec.remove("replicas") != null) {
+                changed.putObject("annotations").put(LAST_APPLIED, applied.toString());
+            }
+            return patchStatefulSet(name, patch);
+        });
+    }
+
+    private JsonNode patchStatefulSet(String name, JsonNode patch) throws IOException {
+        return send(request("apis/apps/v1", "statefulsets/" + encoded(name)).header("Content-Type", "application/merge-patch+json")
+                .method("PATCH", HttpRequest.BodyPublishers.ofString(patch.toString())));
     }
 
     /** Needs only the permission to list pods. */

@@ -13,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** The nodes in the pods of a StatefulSet. It uses the IP addresses of the pods, because DNS lags behind a restart. */
 final class PodNodes {
@@ -40,6 +43,13 @@ final class PodNodes {
 
     boolean isMember(Pod pod) {
         return is(pod, node -> node.reachable() && !node.isOutsider());
+    }
+
+    /** The ordinals of all pods that some node knows as a member, by the host names that they have announced. */
+    IntStream memberOrdinals(String statefulSet) {
+        Pattern hostname = Pattern.compile(Pattern.quote(statefulSet) + "-(\\d{1,9})\\..*");
+        return reports.values().stream().flatMap(node -> node.known().stream()).map(entry -> hostname.matcher(entry.hostname()))
+                .filter(Matcher::matches).mapToInt(name -> Integer.parseInt(name.group(1))).distinct().sorted();
     }
 
     /** An abandoned scale-in leaves pods outside the cluster, which never become ready. Returns whether this added the pod. */

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The checks before a StatefulSet changes. They do not demand a healthy cluster, because the change may be its repair. */
@@ -60,8 +59,8 @@ public final class Preparation {
     /** A new StatefulSet with this number of pods adopts the pods of a deleted one, and removes the surplus at once. */
     public static void requireNoOrphan(KubernetesApi api, String name, int count) throws IOException {
         String surplus = name + "-" + count;
-        if (api.retrying(() -> api.pod(surplus)).isPresent()) {
-            throw refusal(surplus + " may have data. Restore the StatefulSet with its previous number of pods, and then scale in");
+        if (api.retrying(() -> api.pod(surplus)).filter(pod -> !pod.terminating()).isPresent()) {
+            throw refusal(surplus + " may have data. Restore the StatefulSet with its previous number of pods first");
         }
     }
 
@@ -101,22 +100,6 @@ public final class Preparation {
             if (limitBytes < owner.info().number("memory_limit") && bytes > maxMemory && !evicts) {
                 throw refusal("the data would not fit: a shard needs " + HumanBytes.of(bytes) + ", and a memory limit of "
                         + HumanBytes.of(limitBytes) + " leaves " + HumanBytes.of(maxMemory) + " for data");
-            }
-        }
-    }
-
-    /**
-     * Tries to readmit the first {@code count} pods, because Argo CD starts the rollout only when all pods are ready. A failure does not
-     * stop the change, which may repair its cause.
-     */
-    public void readmit(int count, Consumer<String> progress) {
-        for (Pod pod : set.pods()) {
-            try {
-                if (pod.ordinal() < count && nodes.readmit(pod, access.timeoutMs())) {
-                    progress.accept("Added " + pod.name() + " to the cluster");
-                }
-            } catch (IOException failure) {
-                progress.accept(pod.name() + " cannot join the cluster yet: " + failure.getMessage());
             }
         }
     }

@@ -103,7 +103,9 @@ public final class Rollout {
             }
         }
         if (!unready.isEmpty()) {
-            return "Waiting until these pods are ready: " + unready.stream().map(Pod::name).collect(Collectors.joining(", "));
+            requireNoLargerCluster(set, nodes);
+            return "Waiting until these pods are ready:"
+                    + unready.stream().map(pod -> "\n  " + pod.name() + ": " + pod.diagnosis().reason()).collect(Collectors.joining());
         }
         Optional<String> problem = pods.size() == 1 ? Optional.empty() : instability(pods, nodes);
         if (problem.isPresent()) {
@@ -112,6 +114,17 @@ public final class Rollout {
         // replicas first, so that each shard fails over only once, and to an updated node
         return evict(pods.stream().filter(Pod::outdated).min(Comparator.comparing(pod -> nodes.is(pod, node -> !node.slots().isEmpty())))
                 .orElseThrow());
+    }
+
+    /** The claims of an uninstalled release outlive it. Their nodes would wait for the other pods forever. */
+    private void requireNoLargerCluster(StatefulSet set, PodNodes nodes) throws IOException {
+        List<String> absent = nodes.memberOrdinals(name).filter(ordinal -> ordinal >= set.replicas())
+                .mapToObj(ordinal -> name + "-" + ordinal).toList();
+        if (!absent.isEmpty()) {
+            throw new IOException("the claims data-" + name + "-0 to data-" + name + "-" + (set.replicas() - 1)
+                    + " belong to a larger cluster, which also has the pods " + String.join(", ", absent)
+                    + ". Use the shape of that cluster. To start empty instead, uninstall the release, and delete all its claims");
+        }
     }
 
     private void checkVersions(StatefulSet set) throws IOException {

@@ -13,6 +13,11 @@ final class Chart {
 
     private Chart() {}
 
+    /** The chart of the last release. */
+    static String released() {
+        return Programs.installed("released/deploy/helm/granary").toString();
+    }
+
     static Path helm() {
         return Programs.installed("helm/bin/helm");
     }

@@ -2,15 +2,20 @@ package io.granary.tools.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetSpec;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.granary.node.config.ConfigFileException;
 import io.granary.node.config.Configuration;
 import io.granary.slots.tier.Programs;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,8 +62,8 @@ class ChartTest {
         StatefulSetSpec set = objects.named(StatefulSet.class, "shop-granary").getSpec();
         Configuration node = objects.configuration(folder, false);
 
-        assertThat(objects.named(Service.class, "shop-granary").getSpec().getSessionAffinity()).isEqualTo("ClientIP");
-        assertThat(set.getReplicas()).isEqualTo(pods);
+        assertThat(set.getReplicas()).as("only a Job scales a cluster").isEqualTo(pods == 1 ? Integer.valueOf(1) : null);
+        assertThat(node.rawValue("cluster-seed-nodes").split(",")).hasSize(pods);
         assertThat(node.number("cluster-init-voters").intValue()).isEqualTo(voters);
         assertThat(node.rawValue("maxmemory-policy")).isEqualTo(policy);
         assertThat(set.getTemplate().getSpec().getContainers().getFirst().getEnv().contains(new EnvVar("GRANARY_PROMISE", "on", null)))
@@ -126,6 +131,47 @@ class ChartTest {
     }
 
     @Test
+    void theJobsCheckTheConfigurationOfTheNodes() throws IOException, ConfigFileException {
+        Configuration.check(checkedConfiguration(Chart.ALL_OPTIONS, "--set=auth.usersSecret=users,directives.logfile=/data/log"));
+        assertThatThrownBy(() -> Configuration.check(checkedConfiguration(SECRET, "--set=shape=cache,directives.hz=often")))
+                .hasMessageContaining("integer");
+        InputStream contradiction = checkedConfiguration(SECRET, "--set=shape=cache,directives.cluster-linearizable-reads=yes");
+        assertThatThrownBy(() -> Configuration.check(contradiction)).hasMessageContaining("needs cluster mode");
+    }
+
+    private InputStream checkedConfiguration(String auth, String values) throws IOException {
+        Job job = Manifests.parse(render(auth, values, "--show-only=templates/hooks.yaml")).named(Job.class, "shop-granary-pre");
+        return new ByteArrayInputStream(job.getSpec().getTemplate().getSpec().getContainers().getFirst().getEnv().getLast().getValue()
+                .getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void anOverriddenNameSelectsOnlyThePodsOfItsRelease() throws IOException {
+        assertThat(render(SECRET, "--set=fullnameOverride=redis").lines().filter(line -> line.matches(" *(selector|matchLabels): .*")))
+                .hasSizeGreaterThan(8).allMatch(line -> line.contains("app.kubernetes.io/instance: \"shop\""));
+    }
+
+    @Test
+    void globalValuesApplyUnlessTheChartHasItsOwn() throws IOException {
+        String global = "global.imageRegistry=all.example.com,global.storageClass=slow,global.imagePullSecrets[0]=a,"
+                + "global.imagePullSecrets[1].name=b";
+        StatefulSetSpec shared = statefulSet(global);
+        assertThat(shared.getTemplate().getSpec().getContainers().getFirst().getImage()).startsWith("all.example.com/granary:");
+        assertThat(shared.getVolumeClaimTemplates().getFirst().getSpec().getStorageClassName()).isEqualTo("slow");
+
+        StatefulSetSpec own = statefulSet(global + ",image.registry=own.example.com,storage.className=fast,image.pullSecrets[0]=c");
+        assertThat(own.getTemplate().getSpec().getContainers().getFirst().getImage()).startsWith("own.example.com/granary:");
+        assertThat(own.getVolumeClaimTemplates().getFirst().getSpec().getStorageClassName()).isEqualTo("fast");
+        assertThat(own.getTemplate().getSpec().getImagePullSecrets()).extracting("name").containsExactly("c", "a", "b");
+    }
+
+    @Test
+    void twoPodsGetAWarning() throws IOException {
+        String[] install = {"install", "shop", Chart.DIRECTORY, "--dry-run=client", SECRET, "--set=replicasEach=1"};
+        assertThat(run(Chart.helm(), install)).contains("cannot fail over automatically");
+    }
+
+    @Test
     void twoSubchartsSelectOnlyTheirOwnPods() throws IOException {
         Path parent = folder.resolve("parent");
         run(Chart.helm(), "package", Chart.DIRECTORY, "--destination=" + parent.resolve("charts"));
@@ -171,7 +217,11 @@ class ChartTest {
             replicas=3                  | 'replicas' not allowed
             tls.enable=true             | 'enable' not allowed
             shards=0                    | at '/shards'
-            memory=512mb                | at '/memory'
+            memory=1G                   | such as 512Mi or 1Gi, not 1G
+            architecture=standalone     | Use shape
+            resources.limits.cpu=1      | Use memory, cpu and cpuLimit
+            metrics.enabled=true        | Use monitoring.podMonitor
+            auth.enabled=false          | authentication is always on
             memory=128Mi                | at least 256Mi
             auth.existingSecret=        | Set either auth.existingSecret or auth.password
             auth.previousPassword=old   | needs auth.password

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +35,9 @@ class KubernetesTest {
     private static final double WELL_FILLED = 0.65;
     private static final double LIGHTLY_FILLED = 0.1;
     private static final int SECONDS_MAX = 120;
+    private static final String UNSCHEDULABLE = """
+            --set-json=affinity={"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": \
+            [{"matchExpressions": [{"key": "missing", "operator": "Exists"}]}]}}}""";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
@@ -82,10 +87,90 @@ class KubernetesTest {
             pods.verify();
         }
         assertThat(shop.pods()).as("scaling restarts no pod").containsAll(first);
+        assertThat(cache.refusal("directives.maxmemory-policy=allkeys-lruu")).contains("allkeys-lruu");
         cache.test();
         try (Connection client = cache.pods().getFirst().connect()) {
             assertThat(client.text("GET", "home")).isEqualTo("cached");
         }
+    }
+
+    @Test
+    void aScaleInWithoutHooksRemovesNoPod() throws IOException {
+        shop.install("shape=three-nodes");
+        try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
+            pods.fill(LIGHTLY_FILLED);
+            pods.take("a shard is added", () -> shop.upgrade("shards=2,replicasEach=1"));
+            List<SimulatedPod> four = shop.pods();
+            pods.take("the hooks are skipped", () -> {
+                shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=shards=1,replicasEach=2");
+                shop.withoutHooks("rollback", "1");
+            });
+            assertThat(shop.pods()).hasSize(4).hasSameElementsAs(four);
+            pods.take("only the second hook runs", () -> runHook("post", kubernetes.helm("get", "hooks", "shop")));
+            assertThat(shop.test()).contains("1 primary, 2 replicas");
+            assertThat(shop.field(".spec.replicas")).isEqualTo("3");
+            pods.verify();
+        }
+    }
+
+    /** Applies the hooks of one phase, as Argo CD does. */
+    private void runHook(String phase, String objects) throws IOException {
+        String hooks = Stream.of(objects.split("(?m)^---$")).filter(object -> object.contains(phase + "-upgrade"))
+                .collect(Collectors.joining("---"));
+        Path file = Files.writeString(folder.resolve("hooks.yaml"), hooks);
+        kubernetes.kubectl("create", "--filename=" + file);
+        kubernetes.kubectl("wait", "--for=condition=complete", "job/shop-granary-" + phase, "--timeout=" + SECONDS_MAX + "s");
+        kubernetes.kubectl("delete", "--filename=" + file);
+    }
+
+    /** With an override, new releases have another selector. */
+    @Test
+    void aReleaseOfTheLastChartUpgradesAndScales() throws IOException {
+        shop.installReleased("replicasEach=3,fullnameOverride=" + shop.statefulSet());
+        String oldVersion = shop.pods().getFirst().info("server").version();
+        try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
+            pods.fill(LIGHTLY_FILLED);
+            shop.withoutHooks("upgrade", Chart.DIRECTORY, "--reuse-values", "--set=image.tag=local,replicasEach=2");
+            pods.take("the upgrade and a scale-in", () -> shop.upgrade("replicasEach=2"));
+            assertThat(shop.pods()).hasSize(3).allSatisfy(pod -> assertThat(pod.info("server").version()).isNotEqualTo(oldVersion));
+            pods.take("a scale-out", () -> shop.upgrade("replicasEach=3"));
+            assertThat(shop.test()).contains("1 primary, 3 replicas");
+            pods.verify();
+        }
+    }
+
+    /** Argo CD renders the chart without a cluster, and applies it. The pods need not run for this. */
+    @Test
+    void appliedManifestsOfTheLastChartKeepTheirPods() throws IOException {
+        for (String apply : List.of("--server-side=false", "--server-side=true")) {
+            Path file = Files.writeString(folder.resolve("objects.yaml"), render(Chart.released(), "--no-hooks"));
+            kubernetes.kubectl("apply", apply, "--filename=" + file);
+            runHook("pre", render(Chart.DIRECTORY, "--no-hooks=false"));
+            kubernetes.kubectl("apply", apply, "--filename=" + Files.writeString(file, render(Chart.DIRECTORY, "--no-hooks")));
+            assertThat(shop.field(".spec.replicas")).as(apply).isEqualTo("3");
+            kubernetes.kubectl("delete", "--cascade=foreground", "--filename=" + file);
+        }
+    }
+
+    private String render(String chart, String hooks) throws IOException {
+        return kubernetes.helm("template", "shop", chart, hooks, "--set=image.tag=local,auth.existingSecret=granary", UNSCHEDULABLE);
+    }
+
+    /** Helm 3 has only client-side apply, which compares with the last successful revision. */
+    @Test
+    void anUnschedulablePodIsExplainedAndItsAffinityCanBeRemoved() throws IOException {
+        shop.install("shape=cache", "--server-side=false");
+        assertThatIOException().isThrownBy(() -> shop.upgrade("jobs.timeoutSeconds=10", UNSCHEDULABLE));
+        assertThat(kubernetes.kubelet().lastJobOutput()).contains("shop-granary-0: Unschedulable", "affinity");
+        shop.upgrade("shape=cache");
+    }
+
+    @Test
+    void theClaimsOfALargerClusterAreNamed() throws IOException {
+        shop.install("shards=2,replicasEach=1");
+        shop.uninstall();
+        assertThatIOException().isThrownBy(() -> shop.install("shape=three-nodes"));
+        assertThat(kubernetes.kubelet().lastJobOutput()).contains("the claims data-shop-granary-0", "the pods shop-granary-3");
     }
 
     @Test
@@ -114,7 +199,7 @@ class KubernetesTest {
         kubernetes.kubelet().tolerateCrashes(true);
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes, shop.statefulSet())) {
             pods.fill(LIGHTLY_FILLED);
-            pods.take("a new pod crashes", () -> assertRollsBack("replicasEach=4,directives.hz=often,jobs.timeoutSeconds=10"));
+            pods.take("a new pod crashes", () -> assertRollsBack("replicasEach=4,directives.include=/missing.conf,jobs.timeoutSeconds=10"));
             pods.take("the StatefulSet is rejected after a pod has left", () -> assertRollsBack("replicasEach=2,podLabels.team=not valid"));
             pods.take("Helm gives up while its hook waits", this::abandonAnUpgrade);
             pods.take("the corrected upgrade", () -> shop.upgrade("replicasEach=2"));
@@ -134,7 +219,7 @@ class KubernetesTest {
 
     private void abandonAnUpgrade() throws IOException {
         try (RunningProgram helm = kubernetes.startHelm(
-                "upgrade", "shop", Chart.DIRECTORY, "--reuse-values", "--set=replicasEach=2,directives.hz=often")) {
+                "upgrade", "shop", Chart.DIRECTORY, "--reuse-values", "--set=replicasEach=2,directives.include=/missing.conf")) {
             await().atMost(Duration.ofSeconds(2 * SECONDS_MAX))
                     .until(() -> shop.pods().stream().anyMatch(pod -> !pod.program().process().isAlive()));
             helm.process().destroy();
@@ -191,9 +276,7 @@ class KubernetesTest {
                 "--from-file=tls.crt=" + certificates.file("node.crt"), "--from-file=tls.key=" + certificates.file("node.key"));
         assertThat(shop.refusal("tls.enabled=true")).contains("granary.io/tls");
 
-        kubernetes.helm("uninstall", "shop");
-        await().atMost(Duration.ofSeconds(SECONDS_MAX)).pollInterval(Duration.ofSeconds(1))
-                .until(() -> kubernetes.kubectl("get", "pods", "--selector=app.kubernetes.io/name=shop-granary", "-o=name").isEmpty());
+        shop.uninstall();
         kubernetes.kubectl("get", "secret", "shop-granary-auth");
         kubernetes.kubectl("create", "--filename=" + Files.writeString(folder.resolve("claim.yaml"), """
                 apiVersion: v1

@@ -2,8 +2,10 @@ package io.granary.tools.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -23,6 +25,11 @@ record Release(Kubernetes kubernetes, String name) {
         deploy("install", "--set=image.tag=local,auth.existingSecret=granary,memory=256Mi", values, options);
     }
 
+    /** The same with the chart and the image of the last release. */
+    void installReleased(String values) throws IOException {
+        kubernetes.helm("install", name, Chart.released(), "--set=image.tag=released,auth.existingSecret=granary,memory=256Mi," + values);
+    }
+
     void upgrade(String values, String... options) throws IOException {
         deploy("upgrade", "--reuse-values", values, options);
     }
@@ -31,6 +38,23 @@ record Release(Kubernetes kubernetes, String name) {
         Stream<String> arguments = Stream.of(command, name, Chart.DIRECTORY, base, "--set=" + values);
         kubernetes.helm(Stream.concat(arguments, Stream.of(options)).toArray(String[]::new));
         assertDone();
+    }
+
+    /** Runs a Helm command without hooks, and requires that the StatefulSet keeps its number of pods. */
+    void withoutHooks(String command, String... arguments) throws IOException {
+        String before = field(".spec.replicas");
+        kubernetes.helm(Stream.concat(Stream.of(command, name, "--no-hooks"), Stream.of(arguments)).toArray(String[]::new));
+        assertThat(field(".spec.replicas")).isEqualTo(before);
+    }
+
+    /** A field of the StatefulSet. */
+    String field(String path) throws IOException {
+        return kubernetes.kubectl("get", "statefulset", statefulSet(), "-o=jsonpath={" + path + "}");
+    }
+
+    void uninstall() throws IOException {
+        kubernetes.helm("uninstall", name);
+        await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofSeconds(1)).until(() -> ofPods("{.metadata.name}").isEmpty());
     }
 
     void rollBack(int revision) throws IOException {
@@ -48,10 +72,9 @@ record Release(Kubernetes kubernetes, String name) {
 
     /** Requires that an upgrade fails before it changes the StatefulSet. Returns the output of the hook. */
     String refusal(String values) throws IOException {
-        String[] generation = {"get", "statefulset", statefulSet(), "-o=jsonpath={.metadata.generation}"};
-        String before = kubernetes.kubectl(generation);
+        String before = field(".metadata.generation");
         assertThatIOException().isThrownBy(() -> upgrade(values)).withMessageContaining("pre-upgrade hooks failed");
-        assertThat(kubernetes.kubectl(generation)).isEqualTo(before);
+        assertThat(field(".metadata.generation")).isEqualTo(before);
         return kubernetes.kubelet().lastJobOutput();
     }
 

@@ -30,6 +30,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ final class SimulatedPod implements AutoCloseable {
     private final ContainerImage image;
     private final Surroundings surroundings;
     private final Path files;
-    private final Map<String, String> environment = new HashMap<>();
+    private final Map<String, String> environment = new ConcurrentHashMap<>();
     private Path workingFolder;
     private boolean started;
     /** The end of the readiness that the last successful probe has given. */
@@ -72,9 +73,6 @@ final class SimulatedPod implements AutoCloseable {
         for (VolumeMount mount : container.getVolumeMounts()) {
             mount(pod.getSpec().getVolumes().stream().filter(each -> each.getName().equals(mount.getName())).findFirst().orElseThrow(),
                     folder(mount.getMountPath()));
-        }
-        for (EnvVar variable : container.getEnv()) {
-            environment.put(variable.getName(), value(variable));
         }
     }
 
@@ -102,9 +100,14 @@ final class SimulatedPod implements AutoCloseable {
 
     /** Starts the container. A server gets a new address. */
     void start() throws IOException {
-        List<String> arguments = new ArrayList<>(container.getArgs().stream().map(this::expanded).toList());
         if (!container.getPorts().isEmpty()) {
             address = surroundings.network().attach(hostName());
+        }
+        for (EnvVar variable : container.getEnv()) {
+            environment.put(variable.getName(), value(variable));
+        }
+        List<String> arguments = new ArrayList<>(container.getArgs().stream().map(this::expanded).toList());
+        if (address != null) {
             arguments.addAll(List.of("--bind", address, "--bind-source-addr", address, "--metrics-bind", address));
             // all pods share the cores, and LZF is very slow without C2
             arguments.addAll(List.of("--io-threads", "1", "--rdbcompression", "no"));
@@ -190,6 +193,7 @@ final class SimulatedPod implements AutoCloseable {
             case "metadata.name" -> name();
             case "metadata.namespace" -> pod.getMetadata().getNamespace();
             case "spec.nodeName" -> machine();
+            case "status.podIP" -> address;
             case "metadata.labels['" + Kubernetes.ZONE_LABEL + "']" ->
                     pod.getMetadata().getLabels().getOrDefault(Kubernetes.ZONE_LABEL, "");
             default -> throw new IllegalArgumentException("unknown field " + source.getFieldRef().getFieldPath());

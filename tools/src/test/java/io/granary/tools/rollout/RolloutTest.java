@@ -3,6 +3,7 @@ package io.granary.tools.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -38,11 +39,13 @@ class RolloutTest {
 
     private final EmbeddedCluster cluster = EmbeddedCluster.start(1, "--requirepass", "old");
     private final int port = cluster.node(0).port();
-    private final List<Pod> pods = new CopyOnWriteArrayList<>();
+    private final List<FakePod> pods = new CopyOnWriteArrayList<>();
     private final Queue<Integer> refusals = new ConcurrentLinkedQueue<>();
     private final HttpServer server;
     private final KubernetesApi api;
     private volatile String image = "registry:5000/granary:latest";
+
+    private record FakePod(String name, String ip, boolean outdated, boolean ready) {}
 
     RolloutTest(@TempDir Path account) throws IOException {
         TestCertificates.in(account);
@@ -67,7 +70,7 @@ class RolloutTest {
         cluster.close();
     }
 
-    private static String json(Pod pod) {
+    private static String json(FakePod pod) {
         return """
                 {"metadata": {"name": "%s", "labels": {"controller-revision-hash": "%s"}},
                  "status": {"podIP": "%s", "conditions": [{"type": "Ready", "status": "%s"}]}}
@@ -84,7 +87,7 @@ class RolloutTest {
     private void evict(HttpExchange exchange) throws IOException {
         Integer refusal = refusals.poll();
         pods.replaceAll(pod -> refusal == null && exchange.getRequestURI().getPath().endsWith(pod.name() + "/eviction")
-                ? new Pod(pod.name(), "", Address.LOOPBACK, false, true, false) : pod);
+                ? new FakePod(pod.name(), Address.LOOPBACK, false, true) : pod);
         reply(exchange, refusal == null ? 201 : refusal, "{\"message\": \"the reason\"}");
     }
 
@@ -96,7 +99,7 @@ class RolloutTest {
     }
 
     private void addPod(boolean outdated, boolean ready) {
-        pods.add(new Pod("db-" + pods.size(), "", ready ? Address.LOOPBACK : "", outdated, ready, false));
+        pods.add(new FakePod("db-" + pods.size(), ready ? Address.LOOPBACK : "", outdated, ready));
     }
 
     private List<String> rollOut(Access access, int timeoutMs) throws IOException {
@@ -146,7 +149,7 @@ class RolloutTest {
     void aReadyPodStaysWhileAnotherPodOrTheClusterIsNotOk() throws IOException {
         addPod(true, true);
         addPod(false, false);
-        assertThatThrownBy(() -> rollOut(ACCESS, 0)).hasMessageEndingWith("ready: db-1");
+        assertThatThrownBy(() -> rollOut(ACCESS, 0)).hasMessageEndingWith("ready:\n  db-1: starting");
         pods.removeLast();
         addPod(false, true);
         try (Connection node = Connection.open(Address.local(port), ACCESS)) {
@@ -161,9 +164,31 @@ class RolloutTest {
         try (Connection node = Connection.open(Address.local(port), ACCESS)) {
             node.call("CLUSTER", "RESET");
         }
-        pods.add(new Pod("db-0", "", Address.LOOPBACK, true, false, false));
-        pods.add(new Pod("db-1", "", Address.LOOPBACK, true, false, false));
+        pods.add(new FakePod("db-0", Address.LOOPBACK, true, false));
+        pods.add(new FakePod("db-1", Address.LOOPBACK, true, false));
         assertThat(rollOut(ACCESS, 0)).containsExactly("db-0", "db-1");
+    }
+
+    @Test
+    void anUnreadyPodIsExplainedByKubernetesOrByItsProbe() throws IOException {
+        server.createContext("/readyz", exchange -> reply(exchange, 503, "the node is loading\n"));
+        assertThat(reason("""
+                "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "Insufficient memory"}]
+                """)).isEqualTo("Unschedulable: Insufficient memory");
+        assertThat(reason("""
+                "containerStatuses": [{"state": {"waiting": {"reason": "CrashLoopBackOff"}},
+                                       "lastState": {"terminated": {"reason": "Error", "message": "Bad directive\\n"}}}]
+                """)).isEqualTo("CrashLoopBackOff; Error: Bad directive");
+        assertThat(reason("""
+                "podIP": "127.0.0.1", "conditions": [{"type": "PodScheduled", "status": "True"}]
+                """)).isEqualTo("the node is loading");
+    }
+
+    private String reason(String status) throws IOException {
+        return PodDiagnosis.of(new ObjectMapper().readTree("""
+                {"status": {%s}, "spec": {"containers": [{"ports": [{"name": "metrics", "containerPort": %d}],
+                                                          "readinessProbe": {"httpGet": {"path": "/readyz", "port": "metrics"}}}]}}
+                """.formatted(status, server.getAddress().getPort()))).reason();
     }
 
     @Test
@@ -213,7 +238,7 @@ class RolloutTest {
         assertThat(prepare("no", ACCESS).remaining(1)).isEmpty();
         cluster.node(0).stop();
         assertThatThrownBy(() -> prepare("no", ACCESS)).hasMessageContaining("db-0 is ready, but this Job cannot reach it");
-        pods.set(0, new Pod("db-0", "", Address.LOOPBACK, false, false, false));
+        pods.set(0, new FakePod("db-0", Address.LOOPBACK, false, false));
         assertThat(prepare("no", ACCESS).remaining(1)).as("the members are unknown").isPresent();
     }
 }
