@@ -107,15 +107,14 @@ public final class Node implements Server {
 
         StandaloneServers standalone = new StandaloneServers(peers::view, clients.registry(), copies.replicas()::level);
         List<StandaloneSessions> sessions = eachStandaloneServer(
-                server -> new StandaloneSessions(
-                        server, this::loops, clients.registry(), clients.scripting()::write,
-                        () -> clients.channels().of(server).clientCame(base.clock().unixMs()), base.faults()));
+                server -> new StandaloneSessions(server, this::loops, clients.registry(), clients.scripting()::write,
+                        channel -> clients.channels().of(server).barrier().add(channel), base.faults()));
         PassedClients passed = new PassedClients(peers::view, configuration.number("cluster-node-timeout")::value, base.clock());
         LatencyEvents latency = new LatencyEvents();
         Parts parts = new Parts(
                 base, storage, clients, peers, copies, moves, features,
                 new SlotStatsCommand(peers.cluster(), storage.keyspace(), () -> observability().slotStatistics()),
-                new StandaloneCommands(standalone, sessions, passed), new SlowLog(), new ObservedCalls(configuration),
+                new StandaloneCommands(standalone, sessions, passed, configuration), new SlowLog(), new ObservedCalls(configuration),
                 latency, new GcPauses(configuration, latency, base.clock()));
         roles = Roles.of(parts, this::loops, () -> observability().problems());
         commands = new NodeCommands(parts, roles, this::observability, follower -> files().client(follower));

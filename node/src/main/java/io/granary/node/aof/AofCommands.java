@@ -53,6 +53,7 @@ public final class AofCommands {
     }
 
     private void rewrite(NodeCall call) {
+        call.caller().profile().requireOwnAddress();
         if (file.rewriting()) {
             throw Errors.err("Background append only file rewriting already in progress");
         }

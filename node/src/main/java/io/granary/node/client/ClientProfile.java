@@ -1,6 +1,7 @@
 package io.granary.node.client;
 
 import io.granary.slots.command.Command;
+import io.granary.slots.command.Errors;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.util.NetUtil;
@@ -35,6 +36,7 @@ public final class ClientProfile {
     private volatile boolean secured;
     private volatile boolean passedOn;
     private volatile boolean fromOtherMachine;
+    private volatile boolean atOtherAddress;
     private volatile int watched;
     private int queued = -1;
     private long lastActiveMs;
@@ -68,13 +70,27 @@ public final class ClientProfile {
      *
      * @param address {@code ip:port} of the client
      * @param host the ip in it
+     * @param sharedPort whether the nodes of this machine share their standalone port
      */
-    public static ClientProfile ofOtherNode(Channel channel, String address, InetAddress host, boolean secured, long nowMs) {
+    public static ClientProfile ofOtherNode(
+            Channel channel, String address, InetAddress host, boolean secured, boolean sharedPort, long nowMs) {
         ClientProfile profile = new ClientProfile(address, text(channel.localAddress()), host, fd(channel), nowMs);
         profile.secured(secured);
         profile.passedOn = true;
         profile.fromOtherMachine = !(channel.remoteAddress() instanceof InetSocketAddress node && node.getAddress().isLoopbackAddress());
+        profile.atOtherAddress = profile.fromOtherMachine || !sharedPort;
         return profile;
+    }
+
+    /**
+     * Refuses a command about this node's files if the client has connected to another node's address. A backup script would copy the
+     * stale file of that node.
+     */
+    public void requireOwnAddress() {
+        if (atOtherAddress) {
+            throw Errors.err("This node forwards the connection to the primary, so the command would apply to the files of another node."
+                    + " Use granary backup, or send the command to the data port");
+        }
     }
 
     /** Whether the client has come to another node. */

@@ -52,6 +52,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     private @Nullable SessionInput input;
     private @Nullable SessionOutput output;
     private volatile boolean closing;
+    private boolean ended;
     /** Whether further requests wait until the client has read its replies: memory is low, or the next request is a pop. */
     private boolean behind;
     private boolean closeAfterReply;
@@ -111,7 +112,8 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         if (ctx.channel().unsafe().recvBufAllocHandle().lastBytesRead() < 0 && lastRequests.none()) {
-            close();
+            closing = true;
+            disconnect(true);
         }
         ctx.fireChannelReadComplete();
     }
@@ -131,6 +133,10 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     }
 
     void end() {
+        if (ended) {
+            return;
+        }
+        ended = true;
         closing = true;
         leaveUser();
         runner.forget(this);
@@ -279,7 +285,7 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
         }
         if (closeAfterReply && !suspension.withholds()) {
             closeAfterReply = false;
-            context().writeAndFlush(context().alloc().buffer(0)).addListener(_ -> disconnect());
+            context().writeAndFlush(context().alloc().buffer(0)).addListener(_ -> disconnect(lastRequests.begun()));
         }
     }
 
@@ -485,16 +491,30 @@ public final class ClientSession extends ClientState implements LoopBuffers.Room
     /** Closes the connection at once; replies that wait are lost. From any thread. */
     public void close() {
         closing = true;
-        disconnect();
+        disconnect(lastRequests.begun());
     }
 
     /**
      * Removes the client from CLIENT LIST before it closes the connection: when the peer sees the end, the list no longer shows
      * it.
+     *
+     * @param inputEnded whether the peer has closed its side
      */
-    private void disconnect() {
+    private void disconnect(boolean inputEnded) {
         registry().remove(this);
-        context().close();
+        if (inputEnded && profile().passedOn()) {
+            onLoop(this::resetForwarder);
+        } else {
+            context().close();
+        }
+    }
+
+    /** Ends the session at once, and its connection without TIME_WAIT at the forwarding node. */
+    private void resetForwarder() {
+        if (isConnected() && !ended) {
+            end();
+            output().resetWhenAcknowledged();
+        }
     }
 
     /** Closes the connection when the replies written so far have been sent; nothing more is run. */

@@ -23,6 +23,9 @@ final class SessionOutput {
     /** Replies up to this length are copied if the socket does not take them at once. */
     private static final int COPIED_REPLY_BYTES = 16 * 1024;
 
+    /** The polls for an ACK take twice this time in all. Linux delays an ACK for 40 to 200 ms. */
+    private static final int ACK_POLL_MS_MAX = 128;
+
     // <netinet/tcp.h> of Linux; the sockets of Java ignore this option
     private static final int IPPROTO_TCP = 6;
     private static final int TCP_NOTSENT_LOWAT = 25;
@@ -94,18 +97,39 @@ final class SessionOutput {
 
     /** The kernel's memory for the unsent and the unread bytes of the socket; 0 if it does not tell. A system call, from any thread. */
     long socketBytes() {
+        IntBuffer counters = memoryCounters();
+        return counters == null ? 0 : (long) counters.get(SK_MEMINFO_RMEM_ALLOC) + counters.get(SK_MEMINFO_WMEM_QUEUED);
+    }
+
+    private @Nullable IntBuffer memoryCounters() {
         try {
             ByteBuffer reply = !LINUX ? null : context.channel().config().getOption(
                     new RawUnixChannelOption("SO_MEMINFO", SOL_SOCKET, SO_MEMINFO, (SK_MEMINFO_WMEM_QUEUED + 1) * Integer.BYTES));
-            if (reply == null) {
-                return 0;
-            }
-            IntBuffer counters = reply.clear().order(ByteOrder.nativeOrder()).asIntBuffer();
-            return (long) counters.get(SK_MEMINFO_RMEM_ALLOC) + counters.get(SK_MEMINFO_WMEM_QUEUED);
+            return reply == null ? null : reply.clear().order(ByteOrder.nativeOrder()).asIntBuffer();
         } catch (ChannelException _) {
             // the socket is closed
-            return 0;
+            return null;
         }
+    }
+
+    /**
+     * Closes the connection of a forwarding node that has closed its side. After a FIN, that node would keep its port in TIME_WAIT for a
+     * minute, and 470 short connections per second would use up all its ports. A reset frees the port at once. It discards unacknowledged
+     * replies, so the connection ends with a FIN if there still are any after a delayed ACK, or if the kernel does not tell.
+     */
+    void resetWhenAcknowledged() {
+        resetWhenAcknowledged(1);
+    }
+
+    private void resetWhenAcknowledged(int pollMs) {
+        IntBuffer counters = waitingBytes() == 0 ? memoryCounters() : null;
+        if (counters != null && counters.get(SK_MEMINFO_WMEM_QUEUED) == 0) {
+            discardAtClose();
+        } else if (counters != null && pollMs <= ACK_POLL_MS_MAX) {
+            context.executor().schedule(() -> resetWhenAcknowledged(2 * pollMs), pollMs, TimeUnit.MILLISECONDS);
+            return;
+        }
+        context.channel().close();
     }
 
     /** Lets the system free the replies in the socket when it is closed. It would keep them for minutes. From any thread. */

@@ -18,8 +18,12 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import java.util.List;
+import java.util.function.Consumer;
 
-/** BGSAVE, LASTSAVE, SAVE. While SAVE runs, only its client waits. */
+/**
+ * BGSAVE, LASTSAVE, SAVE. While SAVE runs, only its client waits. In Redis, FLUSHALL has saved before it returns. Here that save runs in
+ * the background, so SAVE and BGSAVE wait for it instead of failing.
+ */
 public final class SnapshotCommands {
 
     private static final CommandException UNDER_WAY = Errors.err("Background save already in progress");
@@ -51,6 +55,7 @@ public final class SnapshotCommands {
     }
 
     private void bgsave(NodeCall call) {
+        call.caller().profile().requireOwnAddress();
         if (call.argc() == 2 && call.is(1, "CANCEL")) {
             cancel(call);
             return;
@@ -58,18 +63,52 @@ public final class SnapshotCommands {
         if (call.argc() > 2 || call.argc() == 2 && !call.is(1, "SCHEDULE")) {
             throw Errors.SYNTAX;
         }
-        boolean waits = saves.waitsForMove();
-        if (!waits && saves.underWay()) {
-            throw UNDER_WAY;
-        }
-        if (call.inTransaction() || waits && call.argc() == 2) {
-            saves.schedule();
-            call.reply().status("Background saving scheduled");
-        } else if (saves.begin()) {
-            call.reply().status("Background saving started");
+        boolean schedules = call.argc() == 2;
+        if (call.inTransaction()) {
+            if (saves.underWay() && !saves.waitsForMove() && !saves.isFlushing()) {
+                throw UNDER_WAY;
+            }
+            call.reply().status(schedule());
+        } else if (saves.isFlushing()) {
+            afterFlush(call, client -> {
+                String status = begin(schedules);
+                client.answer(reply -> reply.status(status));
+            });
         } else {
-            throw waits ? MOVING : UNDER_WAY;
+            call.reply().status(begin(schedules));
         }
+    }
+
+    /** Returns the reply of BGSAVE. */
+    private String begin(boolean schedules) {
+        if (schedules && saves.waitsForMove()) {
+            return schedule();
+        }
+        if (!saves.begin()) {
+            throw refusal();
+        }
+        return "Background saving started";
+    }
+
+    private String schedule() {
+        saves.schedule();
+        return "Background saving scheduled";
+    }
+
+    private CommandException refusal() {
+        return saves.waitsForMove() ? MOVING : UNDER_WAY;
+    }
+
+    /** Blocks the client, and begins its save when FLUSHALL has no save running. The save begins even if the client has disconnected. */
+    private void afterFlush(NodeCall call, Consumer<BlockedClient> begin) {
+        BlockedClient client = call.session().suspension().block(0, reply -> answer(reply, false));
+        saves.afterFlush(call.session().channel().eventLoop(), () -> {
+            try {
+                begin.accept(client);
+            } catch (CommandException refused) {
+                client.answer(reply -> reply.error(refused.text()));
+            }
+        });
     }
 
     private void cancel(NodeCall call) {
@@ -82,19 +121,20 @@ public final class SnapshotCommands {
     }
 
     private void lastSave(NodeCall call) {
+        call.caller().profile().requireOwnAddress();
         call.reply().integer(saves.state().savedMs() / 1000);
     }
 
     private void save(NodeCall call) {
-        if (saves.underWay()) {
-            throw saves.waitsForMove() ? MOVING : UNDER_WAY;
+        call.caller().profile().requireOwnAddress();
+        if (!saves.isFlushing() && saves.underWay()) {
+            throw refusal();
         }
-        // the save continues even if the client disconnects
-        BlockedClient client = call.session().suspension().block(0, reply -> answer(reply, false));
-        boolean begun = saves.begin(saved -> client.answer(reply -> answer(reply, saved)));
-        if (!begun) {
-            client.answer(reply -> reply.error(UNDER_WAY.text()));
-        }
+        afterFlush(call, client -> {
+            if (!saves.begin(saved -> client.answer(reply -> answer(reply, saved)))) {
+                throw refusal();
+            }
+        });
     }
 
     private static void answer(ReplyWriter reply, boolean saved) {

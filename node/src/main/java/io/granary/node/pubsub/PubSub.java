@@ -54,7 +54,7 @@ public final class PubSub {
     private final Map<EventLoop, DeliveryQueue> queues = new ConcurrentHashMap<>();
     /** Guarded by the lock. */
     private final List<DeliveryQueue> queuesByNumber = new ArrayList<>();
-    private final ArrivingSubscribers arriving = new ArrivingSubscribers(this);
+    private final ForwardingBarrier barrier = new ForwardingBarrier(this);
     private final DeliveryBacklog backlog = new DeliveryBacklog(Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_BACKLOG);
     private final HeapShare share = new HeapShare(HeapLimit.SUBSCRIPTIONS);
     /** Null outside of a cluster. */
@@ -216,14 +216,9 @@ public final class PubSub {
         return post(exact, matching(message.kind(), message.channel()), null, message);
     }
 
-    /** A new client of a standalone server has come through another node. On the event loop of the server. */
-    public void clientCame(long nowMs) {
-        arriving.clientCame(nowMs);
-    }
-
-    /** Messages without a receiver that wait for one. */
-    ArrivingSubscribers arriving() {
-        return arriving;
+    /** Only for the channels of a standalone server. */
+    public ForwardingBarrier barrier() {
+        return barrier;
     }
 
     /** Whether a message would be delivered on this node. */

@@ -183,9 +183,10 @@ public final class PubSubCommands {
         }
         PubSub pubsub = channels.of(server);
         int receivers = pubsub.publish(kind, call.request(), 1, 2, call.caller());
-        if (receivers == 0 && call.caller().standalone() && !call.inTransaction() && !call.session().atStandaloneReplica()) {
+        if (receivers == 0 && call.caller().standalone() && !call.inTransaction() && !call.session().atStandaloneReplica()
+                && pubsub.barrier().appliesTo(call.session(), call.nowMs())) {
             Message message = Message.of(kind, new ChannelName(call.request().toBytes(1)), call.request(), 2, call.caller().allocator());
-            boolean waits = pubsub.arriving().await(call.session(), message, replicated, call.nowMs());
+            boolean waits = pubsub.barrier().await(call.session(), message, replicated, call.nowMs());
             message.release();
             if (waits) {
                 return;

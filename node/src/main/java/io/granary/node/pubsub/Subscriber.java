@@ -108,7 +108,6 @@ final class Subscriber implements Subscriptions {
             pubsub.leave(topic, queue, queue.subscribers().of(topic).isEmpty(), false);
             throw full;
         }
-        pubsub.arriving().subscribed();
         return true;
     }
 

@@ -16,6 +16,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -56,9 +61,14 @@ public final class Saves {
      * Whether a save has to begin soon. Set without the monitor: FLUSHALL sets it while it locks slots, and a thread that begins a
      * save holds the monitor and may be waiting for these slots.
      */
-    private volatile boolean scheduled;
+    private final AtomicBoolean scheduled = new AtomicBoolean();
     /** The snapshot of the current background save, or null. */
     private volatile @Nullable RdbStream background;
+    /** Completes when another snapshot may begin after the latest background save. */
+    private volatile CompletableFuture<Void> backgroundEnd = CompletableFuture.completedFuture(null);
+    /** The same for the latest one that FLUSHALL has scheduled or cancelled. */
+    private volatile CompletableFuture<Void> flushEnd = backgroundEnd;
+    private final Queue<Runnable> waitingForFlush = new ConcurrentLinkedQueue<>();
     private volatile long lastTryMs;
     /** Whether the {@link DiskBudget} has stopped the last save. */
     private volatile boolean yielded;
@@ -142,13 +152,41 @@ public final class Saves {
         return snapshots.lent();
     }
 
+    /** Whether the save of a FLUSHALL is due or running, or the save that it has cancelled has not ended yet. */
+    public boolean isFlushing() {
+        return flushes.get() != flushesSaved || !flushEnd.isDone();
+    }
+
+    /** Runs a task at once, or on {@code later} when the save of a FLUSHALL has ended. No such save begins during the task. */
+    public synchronized void afterFlush(Executor later, Runnable task) {
+        if (flushEnd.isDone()) {
+            task.run();
+            return;
+        }
+        waitingForFlush.add(() -> later.execute(() -> afterFlush(later, task)));
+        if (flushEnd.isDone()) {
+            wakeWaiting();
+        }
+    }
+
+    private void wakeWaiting() {
+        for (Runnable next = waitingForFlush.poll(); next != null; next = waitingForFlush.poll()) {
+            next.run();
+        }
+    }
+
     /** Starts a background save (BGSAVE). Returns false while another snapshot is running. */
     public synchronized boolean begin() {
         long startedMs = clock.unixMs();
-        Optional<RdbStream> begun = stream(failure -> ended(failure, startedMs), () -> { });
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        Optional<RdbStream> begun = stream(failure -> ended(failure, startedMs), () -> {
+            end.complete(null);
+            wakeWaiting();
+        });
         if (begun.isEmpty()) {
             return false;
         }
+        backgroundEnd = end;
         background = begun.get();
         lastTryMs = startedMs;
         log.notice("Background saving started by pid " + ProcessHandle.current().pid());
@@ -197,8 +235,13 @@ public final class Saves {
     }
 
     private Optional<RdbStream> stream(Consumer<Throwable> outcome, Runnable released) {
+        // Each save serves as the scheduled one. A FLUSHALL after this line schedules another.
+        boolean wasScheduled = scheduled.getAndSet(false);
         RdbForm form = RdbForm.FILE.with(snapshots.codecs().next());
         Optional<RdbStream> begun = snapshots.stream(form, this::cut, file(form, outcome, released));
+        if (begun.isEmpty() && wasScheduled) {
+            schedule();
+        }
         begun.ifPresent(_ -> state.updateAndGet(SaveState::begun));
         // A client that is told that the save has begun knows that later changes are not in it.
         begun.ifPresent(RdbStream::awaitCut);
@@ -254,6 +297,7 @@ public final class Saves {
     void flushed(int database) {
         RdbStream saving = background;
         if (saving != null && database == Keyspace.ALL) {
+            flushEnd = backgroundEnd;
             saving.abort();
         }
         if (database < 0 && hasPoints()) {
@@ -289,7 +333,7 @@ public final class Saves {
         file.moveTo(target());
         snapshots.codecs().rdbFileHas(file.codec());
         own.set(target(), 0);
-        scheduled = false;
+        scheduled.set(false);
         cutsSaved = cuts.incrementAndGet();
         flushesSaved = flushes.get();
         state.updateAndGet(before -> before.saved(clock.unixMs(), changes.getAsLong()));
@@ -304,7 +348,7 @@ public final class Saves {
 
     /** Starts a save as soon as no other snapshot is running. From any thread, whatever locks it holds. */
     public void schedule() {
-        scheduled = true;
+        scheduled.set(true);
     }
 
     /** The background save that {@link #cancel} has found. A needed one replaces a file with deleted keys, and goes on. */
@@ -316,7 +360,7 @@ public final class Saves {
      */
     public Cancelled cancel() {
         RdbStream saving = background;
-        if (saving == null && !scheduled) {
+        if (saving == null && !scheduled.get()) {
             return Cancelled.NONE;
         }
         if (flushes.get() != flushesSaved) {
@@ -328,7 +372,7 @@ public final class Saves {
             return Cancelled.RUNNING;
         }
         log.notice("Scheduled background saving will be cancelled due to user request");
-        scheduled = false;
+        scheduled.set(false);
         return Cancelled.SCHEDULED;
     }
 
@@ -340,11 +384,10 @@ public final class Saves {
         if (snapshots.busy()) {
             return;
         }
-        if (scheduled) {
-            // a FLUSHALL after this line schedules another save
-            scheduled = false;
-            if (!begin()) {
-                scheduled = true;
+        if (scheduled.get()) {
+            boolean forFlush = flushes.get() != flushesSaved;
+            if (begin() && forFlush) {
+                flushEnd = backgroundEnd;
             }
             return;
         }
@@ -365,7 +408,7 @@ public final class Saves {
     /** Whether a save is due, or will be without further changes in so many milliseconds. */
     public boolean isDueWithin(long ms) {
         long thenMs = clock.unixMs() + ms;
-        return scheduled || reached(thenMs) != null || isDueForSlots(thenMs);
+        return scheduled.get() || reached(thenMs) != null || isDueForSlots(thenMs);
     }
 
     private boolean isDueForSlots(long nowMs) {

@@ -1,8 +1,10 @@
 package io.granary.node.standalone;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 
 /**
@@ -16,7 +18,11 @@ final class DialTurns {
     private static final int AT_ONCE = 64;
 
     private final Set<Join> waiting = new LinkedHashSet<>();
+    private final Queue<Waiter> waiters = new ArrayDeque<>();
     private int dialling;
+    private long ended;
+
+    private record Waiter(long ended, Runnable task) {}
 
     /** Whether a client may connect now. If not, it is asked to connect later. If it may, the caller has to call {@link #end}. */
     boolean begin(Join join) {
@@ -32,6 +38,10 @@ final class DialTurns {
     /** A client is connected, or has failed to connect. */
     void end() {
         dialling--;
+        ended++;
+        while (!waiters.isEmpty() && waiters.element().ended() <= ended) {
+            waiters.remove().task().run();
+        }
         List<Join> next = new ArrayList<>();
         for (Join join : waiting) {
             if (dialling + next.size() < AT_ONCE) {
@@ -42,6 +52,15 @@ final class DialTurns {
         }
         waiting.removeAll(next);
         next.forEach(Join::connect);
+    }
+
+    /** Runs a task when as many clients have connected, or failed to, as are connecting now. */
+    void afterCurrent(Runnable task) {
+        if (dialling == 0) {
+            task.run();
+        } else {
+            waiters.add(new Waiter(ended + dialling, task));
+        }
     }
 
     /** A client has gone. */

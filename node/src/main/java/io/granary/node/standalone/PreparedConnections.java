@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -18,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connections to the owner of a standalone server that wait for the next clients of this node. So the first request of a new client
- * reaches the owner about as fast as those of the other clients. Programs rely on that: they send SUBSCRIBE on a new connection, and
- * PUBLISH on another one a millisecond later. Only the event loop of the server uses this class.
+ * reaches the owner about as fast as those of the other clients. One further connection carries the {@link BarrierEcho}.
+ * Only the event loop of the server uses this class.
  */
 final class PreparedConnections {
 
     /** How many wait. If more clients come at the same time, the others wait for new connections. */
     private static final int COUNT = 8;
 
-    /** After a client has taken a connection, both nodes first serve this client, and then prepare others. */
+    /** After a client has taken a connection, both nodes first serve this client, and then prepare others, unless half are gone. */
     private static final int REST_MS = 10;
 
     /** After this time, an owner that does not know these connections is asked again: it may have been updated. */
@@ -35,6 +36,7 @@ final class PreparedConnections {
     private final StandaloneEntrance entrance;
     private final Deque<Waiting> ready = new ArrayDeque<>();
     private @Nullable NodeId owner;
+    private @Nullable Channel barrier;
     private int dialling;
     private volatile boolean incomplete;
     private boolean refilling;
@@ -57,7 +59,9 @@ final class PreparedConnections {
         }
         Channel channel = taken.channel();
         channel.pipeline().remove(taken);
-        if (!refilling) {
+        if (ready.size() < COUNT / 2) {
+            channel.eventLoop().execute(() -> look(entrance.owner()));
+        } else if (!refilling) {
             refilling = true;
             channel.eventLoop().schedule(this::refill, REST_MS, TimeUnit.MILLISECONDS);
         }
@@ -77,12 +81,15 @@ final class PreparedConnections {
             refused = false;
             // each removes itself from the queue when it is closed
             List.copyOf(ready).forEach(each -> each.channel().close());
+            if (barrier != null) {
+                barrier.close();
+            }
         }
         boolean old = refused && entrance.nanos() - refusedNanos < OLD_OWNER_NANOS;
         incomplete = old;
         if (now != null && !old) {
             // counted before: a connection that fails at once, as on an event loop that ends, is not tried again now
-            int missing = COUNT - ready.size() - dialling;
+            int missing = COUNT + (barrier == null ? 1 : 0) - ready.size() - dialling;
             for (int i = 0; i < missing; i++) {
                 dial(now);
             }
@@ -159,6 +166,11 @@ final class PreparedConnections {
             }
             if (!reply.startsWith("+") || !node.equals(owner)) {
                 context.close();
+            } else if (barrier == null) {
+                dialled();
+                barrier = context.channel();
+                context.writeAndFlush(ByteBufUtil.writeAscii(context.alloc(), BarrierEcho.INTRODUCTION + "\n"));
+                context.pipeline().replace(this, null, new BarrierEcho(entrance.turns()));
             } else {
                 dialled();
                 ready.add(this);
@@ -175,6 +187,9 @@ final class PreparedConnections {
         void ended() {
             dialled();
             ready.remove(this);
+            if (barrier == channel) {
+                barrier = null;
+            }
             incomplete = true;
         }
 

@@ -13,6 +13,7 @@ import io.granary.gossip.NodeId;
 import io.granary.node.client.CertificateLogin;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.ClientSession;
+import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.system.IpAddress;
 import io.granary.slots.command.Arguments;
@@ -49,12 +50,15 @@ public final class StandaloneCommands {
     private final StandaloneServers servers;
     private final List<StandaloneSessions> sessions;
     private final PassedClients passed;
+    private final boolean sharedPort;
 
     /** @param sessions those of each server */
-    public StandaloneCommands(StandaloneServers servers, List<StandaloneSessions> sessions, PassedClients passed) {
+    public StandaloneCommands(
+            StandaloneServers servers, List<StandaloneSessions> sessions, PassedClients passed, Configuration configuration) {
         this.servers = servers;
         this.sessions = List.copyOf(sessions);
         this.passed = passed;
+        sharedPort = configuration.flag("standalone-port-shared").value();
     }
 
     public List<Command<NodeCall>> table() {
@@ -168,7 +172,7 @@ public final class StandaloneCommands {
         return call.argc() == at + 2 && call.is(at, name) ? call.request().toText(at + 1) : null;
     }
 
-    private static ClientProfile profile(Channel channel, String address, boolean secured, long nowMs) {
+    private ClientProfile profile(Channel channel, String address, boolean secured, long nowMs) {
         int colon = address.lastIndexOf(':');
         // no regular expressions: a new client waits for this code, which a young process still interprets
         boolean brackets = colon > 1 && address.charAt(0) == '[' && address.charAt(colon - 1) == ']';
@@ -176,7 +180,7 @@ public final class StandaloneCommands {
         if (host == null || colon == address.length() - 1 || !address.chars().skip(colon + 1L).allMatch(Character::isDigit)) {
             throw Errors.err("invalid address of a client");
         }
-        return ClientProfile.ofOtherNode(channel, address, host, secured, nowMs);
+        return ClientProfile.ofOtherNode(channel, address, host, secured, sharedPort, nowMs);
     }
 
     private static void select(NodeCall call) {

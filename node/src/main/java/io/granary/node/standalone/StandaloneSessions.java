@@ -36,7 +36,7 @@ public final class StandaloneSessions {
     private final ClientRegistry registry;
     private final Faults faults;
     private final ScriptSource scripts;
-    private final Runnable onNewClient;
+    private final Consumer<Channel> barrier;
     private final DepartureOrder order;
     private final Arrivals arrivals = new Arrivals();
     /** The number of clients that are on their way to another node. */
@@ -46,15 +46,16 @@ public final class StandaloneSessions {
     /**
      * @param server the number of the server
      * @param loops asked for when a client comes
-     * @param onNewClient runs on the event loop of the server when a new client has come through another node
+     * @param barrier takes the connection of another node's {@link BarrierEcho}, on the event loop of the server
      */
     public StandaloneSessions(
-            int server, Supplier<EventLoops> loops, ClientRegistry registry, ScriptSource scripts, Runnable onNewClient, Faults faults) {
+            int server, Supplier<EventLoops> loops, ClientRegistry registry, ScriptSource scripts, Consumer<Channel> barrier,
+            Faults faults) {
         this.server = server;
         allLoops = loops;
         this.registry = registry;
         this.scripts = scripts;
-        this.onNewClient = onNewClient;
+        this.barrier = barrier;
         this.faults = faults;
         order = new DepartureOrder(server, registry, arrivals::anyIncomplete);
     }
@@ -87,7 +88,13 @@ public final class StandaloneSessions {
     void prepare(ClientSession ofNode, Newcomers newcomers) {
         detach(ofNode, channel -> {
             channel.config().setRecvByteBufAllocator(LoopBuffers.separate());
-            channel.pipeline().addLast(new Reception(client -> newcomers.receive(channel, client)));
+            channel.pipeline().addLast(new Reception(line -> {
+                if (!line.equals(BarrierEcho.INTRODUCTION)) {
+                    return newcomers.receive(channel, line);
+                }
+                barrier.accept(channel);
+                return "";
+            }));
             answer(channel);
         });
     }
@@ -139,9 +146,6 @@ public final class StandaloneSessions {
     ClientSession begin(Channel channel, ClientProfile client, @Nullable String mark, @Nullable String state) {
         // also with TLS: a node that shuts down closes its side, and waits for the last replies
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        if (state == null) {
-            onNewClient.run();
-        }
         return serve(channel, client, state, (_, next, requests, arrived) -> giveBack(channel, mark, next, requests, arrived));
     }
 

@@ -41,7 +41,7 @@ class ClientProfileTest {
                 return new InetSocketAddress(node, 4711);
             }
         };
-        ClientProfile profile = ClientProfile.ofOtherNode(channel, client + ":4712", InetAddress.getByName(client), false, 0);
+        ClientProfile profile = ClientProfile.ofOtherNode(channel, client + ":4712", InetAddress.getByName(client), false, false, 0);
         assertThat(profile.isLocal()).isEqualTo(local);
         channel.close();
     }

@@ -17,6 +17,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -137,6 +138,26 @@ class SavesTest {
             assertThat(other.ask("BGSAVE").text()).isEqualTo("Background saving started");
             assertThat(transaction.join().items().get(2).text())
                     .isEqualTo("ERR Background saving is currently not in progress or scheduled");
+        }
+    }
+
+    /** Granary's save after FLUSHALL runs in the background. The delay lets it last until the next request arrives. */
+    @ParameterizedTest
+    @EitherServer
+    void aSaveMayFollowAFlushallAtOnce(LiveServer.Kind kind) {
+        try (LiveServer server = start(kind, "--save", "3600 1000000"); Connection client = server.connect()) {
+            client.ask("CONFIG", "SET", "rdb-key-save-delay", "100000");
+            for (String request : List.of("SAVE", "BGSAVE", "BGSAVE SCHEDULE")) {
+                long before = Long.parseLong(persistence(client, "rdb_saves"));
+                client.request("FLUSHALL").request("SET", "k", "v");
+                assertThat(List.of(client.reply(), client.reply())).containsOnly("OK");
+                await().pollDelay(Duration.ZERO).until(
+                        () -> kind != LiveServer.Kind.GRANARY || Long.parseLong(persistence(client, "rdb_saves")) > before);
+                client.ask("SET", "last", request);
+                assertThat(client.cli(request.split(" "))).isIn("OK", "Background saving started");
+                await().until(() -> persistence(client, "rdb_bgsave_in_progress").equals("0"));
+                assertThat(folder.resolve("dump.rdb")).content(StandardCharsets.ISO_8859_1).contains(request);
+            }
         }
     }
 

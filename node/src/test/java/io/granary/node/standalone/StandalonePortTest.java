@@ -7,11 +7,16 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -160,44 +165,67 @@ class StandalonePortTest {
         }
     }
 
-    /** Programs send SUBSCRIBE on a new connection and PUBLISH on another. The new connection may take longer to reach the owner. */
     @Test
-    void aMessageWaitsForASubscriberThatMayBeOnItsWay() {
-        int received = 0;
-        try (Connection publisher = Connection.raw(atOwner)) {
-            for (int i = 0; i < 20; i++) {
-                try (Connection newClient = Connection.raw(elsewhere); Connection subscriber = Connection.raw(atOwner)) {
-                    newClient.cli("PING");
-                    subscriber.cli("PING");
-                    publisher.request("PUBLISH", "room" + i, "hello").request("PING");
-                    subscriber.request("SUBSCRIBE", "room" + i);
-                    received += publisher.reply().equals("(integer) 1") ? 1 : 0;
-                    assertThat(publisher.reply()).isEqualTo("PONG");
-                }
+    void theFilesOfThePrimaryAreSavedOnlyAtItsOwnAddress() {
+        try (Connection forwarded = Connection.raw(elsewhere); Connection direct = Connection.raw(atOwner)) {
+            for (String command : List.of("SAVE", "BGSAVE", "BGSAVE SCHEDULE", "BGREWRITEAOF", "LASTSAVE")) {
+                assertThat(forwarded.cli(command.split(" "))).as(command).startsWith("(error) ERR ").contains("granary backup");
             }
-            // a busy machine may be too late now and then
-            assertThat(received).isGreaterThan(10);
-            // nobody subscribes to these, so only the first ones wait
-            for (int i = 0; i < 1000; i++) {
-                publisher.request("PUBLISH", "nobody", "hello");
-            }
-            for (int i = 0; i < 1000; i++) {
-                assertThat(publisher.reply()).isEqualTo("(integer) 0");
-            }
+            await().until(() -> direct.cli("SAVE").equals("OK"));
+            assertThat(direct.cli("LASTSAVE")).startsWith("(integer)");
         }
     }
 
-    /** On a busy machine, some subscribers are too late. */
     @Test
-    void aMessageWaitsThoughTheLastOneHasWaitedInVain() {
-        try (Connection newClient = Connection.raw(elsewhere); Connection subscriber = Connection.raw(atOwner);
-                Connection publisher = Connection.raw(atOwner)) {
-            newClient.cli("PING");
-            subscriber.cli("PING");
-            publisher.request("PUBLISH", "nobody", "hello").request("PUBLISH", "room", "hello");
-            assertThat(publisher.reply()).isEqualTo("(integer) 0");
-            subscriber.request("SUBSCRIBE", "room");
-            assertThat(publisher.reply()).isEqualTo("(integer) 1");
+    void shortConnectionsLeaveNoPortOfTheForwardingNodeInTimeWait() throws IOException {
+        Set<String> before = closedConnectionsToOwner();
+        for (int i = 0; i < 30; i++) {
+            try (Connection page = Connection.raw(elsewhere); Connection withoutReading = Connection.raw(elsewhere)) {
+                assertThat(page.cli("SET", "session", "cart")).isEqualTo("OK");
+                withoutReading.request("INCR", "visits");
+            }
+            hasClosedItsSide(elsewhere);
+        }
+        try (Connection client = Connection.raw(atOwner)) {
+            await().until(() -> client.cli("GET", "visits").equals("\"30\""));
+            await().until(() -> client.ask("CLIENT", "LIST").text().lines().count() == 1);
+        }
+        // the nodes also open a few connections for other purposes
+        assertThat(closedConnectionsToOwner()).filteredOn(port -> !before.contains(port)).hasSizeLessThan(10);
+    }
+
+    /** The local addresses of the sockets in TIME_WAIT that led to the owner's data port. Linux only. */
+    private Set<String> closedConnectionsToOwner() throws IOException {
+        String port = ":%04X".formatted(cluster.node(0).port());
+        Set<String> found = new HashSet<>();
+        for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+            for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+                String[] fields = line.strip().split("\\s+", -1);
+                if (fields[2].endsWith(port) && fields[3].equals("06")) {
+                    found.add(fields[1]);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** The owner resets its connection while the forwarding node still has unread replies. */
+    @Test
+    void aSlowClientThatHasClosedItsSideGetsAllItsReplies() throws IOException {
+        try (Connection owner = Connection.raw(atOwner)) {
+            for (int bytes = 50_000; bytes < 20_000_000; bytes *= 2) {
+                owner.cli("SETRANGE", "long", Integer.toString(bytes - 1), "x");
+                try (Socket client = new Socket()) {
+                    client.setReceiveBufferSize(32 * 1024);
+                    client.setSoTimeout(PATIENCE_MS);
+                    client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), elsewhere));
+                    client.getOutputStream().write("GET long\r\n".getBytes(StandardCharsets.US_ASCII));
+                    client.shutdownOutput();
+                    assertThat(client.getInputStream().read()).isEqualTo('$');
+                    owner.cli("PING");
+                    assertThat(client.getInputStream().readAllBytes().length).isEqualTo((bytes + "\r\n").length() + bytes + 2);
+                }
+            }
         }
     }
 
@@ -243,21 +271,6 @@ class StandalonePortTest {
     private static void goOn(Connection client, String state) {
         assertThat(client.cli("CLUSTER", "STANDALONE", "1", client.localAddress(), "no", "m".repeat(32), "STATE",
                 state + " db=0 user=default auth=1 resp=2")).isEqualTo("OK");
-    }
-
-    @Test
-    @Tag("system")
-    void aClientWithoutRepliesDoesNotWaitForSubscribers() {
-        try (Connection newClient = Connection.raw(elsewhere); Connection publisher = Connection.raw(atOwner)) {
-            newClient.cli("PING");
-            publisher.request("CLIENT", "REPLY", "OFF");
-            long begun = System.nanoTime();
-            for (int i = 0; i < 400; i++) {
-                publisher.request("PUBLISH", "nobody", "hello");
-            }
-            assertThat(publisher.cli("CLIENT", "REPLY", "ON")).isEqualTo("OK");
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(5));
-        }
     }
 
     /** An operator sets the password for connections between nodes before the nodes demand it. */

@@ -67,7 +67,6 @@ class ReplicaSubscribersTest {
                     Connection promoted = Connection.raw(reads.get(cluster.node(1)))) {
                 subscriber.cli("SUBSCRIBE", "news");
                 promoted.cli("SUBSCRIBE", "other");
-                // the primary still waits for a subscriber of its own when the failover begins
                 publisher.request("PUBLISH", "news", "first");
                 assertThat(subscriber.reply()).contains("first");
                 changes.failOver();
