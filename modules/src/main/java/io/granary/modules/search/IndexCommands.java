@@ -9,6 +9,7 @@ import io.granary.modules.search.index.Catalog;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.resp.ReplyWriter;
@@ -100,6 +101,7 @@ public final class IndexCommands {
             throw new CommandException("Index already exists");
         }
         Definition definition = Definition.parse(name, Words.of(call.request(), 2).all());
+        VamanaOptions.requireRelevant(definition.arguments());
         SearchAccess.requirePermission(call, definition, false);
         store(call, definition);
         Objects.requireNonNull(SearchAccess.indexes(call)).created(name);

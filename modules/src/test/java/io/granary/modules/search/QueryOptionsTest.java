@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.modules.WithModules;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
@@ -194,6 +196,20 @@ class QueryOptionsTest {
         for (String request : List.of("FT.SEARCH i * RETURN 1 n FORMAT EXPAND", "FT.AGGREGATE i * LOAD 1 n FORMAT EXPAND")) {
             assertThat(CliText.of(send(request))).contains("EXPAND", "1) (integer) 10", "2) (integer) 1");
         }
+    }
+
+    @Test
+    void vamanaRejectsOptionsOfACompressionThatItLacks() {
+        String field = "v VECTOR SVS-VAMANA %d TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2%s";
+        assertThat(ask("FT.CREATE i SCHEMA " + field.formatted(8, " TRAINING_THRESHOLD 2048")))
+                .contains("TRAINING_THRESHOLD is irrelevant when compression was not requested");
+        given("FT.CREATE i SCHEMA t TEXT",
+                "FT.CREATE j SCHEMA " + field.formatted(12, " TRAINING_THRESHOLD 2048 REDUCE 2 COMPRESSION LeanVec4x8"));
+        assertThat(ask("FT.ALTER i SCHEMA ADD " + field.formatted(10, " COMPRESSION LVQ8 REDUCE 2"))).contains("REDUCE is irrelevant");
+
+        List<String> stored = List.of(("SCHEMA " + field.formatted(10, " REDUCE 2 TRAINING_THRESHOLD 2048 t TEXT")).split(" "));
+        assertThat(Definition.parse("old", stored).fields()).hasSize(2);
+        assertThat(String.join(" ", VamanaOptions.relevant(stored))).isEqualTo("SCHEMA " + field.formatted(6, " t TEXT"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.node.acl.Users;
 import io.granary.node.shared.SavedState;
 import io.granary.node.shared.SharedValue;
@@ -105,7 +106,7 @@ public final class SharedRestoration {
             for (Map.Entry<String, List<String>> index : saved.indexes().entrySet()) {
                 if (!there.contains(index.getKey())) {
                     List<Object> command = new ArrayList<>(List.of("FT.CREATE", bytes(index.getKey())));
-                    index.getValue().forEach(argument -> command.add(bytes(argument)));
+                    VamanaOptions.relevant(index.getValue()).forEach(argument -> command.add(bytes(argument)));
                     change(connection, INDEX + ShownName.of(index.getKey()), command);
                 }
             }

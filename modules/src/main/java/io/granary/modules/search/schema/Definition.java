@@ -164,6 +164,7 @@ public record Definition(
         }
         List<String> all = new ArrayList<>(arguments);
         all.addAll(request.rest());
+        VamanaOptions.requireRelevant(all.subList(arguments.size(), all.size()));
         return parse(name, all);
     }
 

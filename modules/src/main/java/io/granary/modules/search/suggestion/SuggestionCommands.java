@@ -133,7 +133,7 @@ public final class SuggestionCommands {
         }
         HashValue hash = HashValue.toRead(call, 1);
         if (hash == null) {
-            call.reply().nullArray();
+            call.reply().array(0);
             return;
         }
         List<Suggestion> found = new SuggestionSearch(call.request().toBytes(2), fuzzy, wanted).in(hash.cursor());

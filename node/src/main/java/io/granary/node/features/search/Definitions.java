@@ -4,6 +4,7 @@ import io.granary.modules.search.IndexCommands;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.VamanaOptions;
 import io.granary.modules.search.schema.Words;
 import io.granary.modules.search.text.Synonyms;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
@@ -84,6 +85,7 @@ final class Definitions {
 
     LaterReplies.Work create(Request request, KeyRights rights) {
         Definition definition = parse(request);
+        VamanaOptions.requireRelevant(definition.arguments());
         require(rights, definition, false);
         return (reply, _) -> {
             if (find(definition.name()) != null) {
