@@ -8,6 +8,7 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
+import io.granary.tools.cluster.Survey;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -151,12 +152,24 @@ final class Migrations implements Way {
         }
         words.add("NODE");
         words.add(target.id());
-        source.call(words.toArray());
+        try {
+            source.call(words.toArray());
+        } catch (ErrorReply refused) {
+            // another run with the same plan was faster
+            return jobs(source, target).stream()
+                    .filter(job -> job.targetId().equals(target.id()) && job.slots().equals(slots)
+                            && (job.isRunning() || (job.hasSucceeded() && owns(target, slots))))
+                    .map(MigrationJob::name).findFirst().orElseThrow(() -> refused);
+        }
         return jobs(source, target).stream()
                 .filter(job -> !before.contains(job.name()) && job.targetId().equals(target.id())
                         && job.slots().equals(slots))
                 .map(MigrationJob::name).findFirst()
                 .orElseThrow(() -> new IOException("the source shows no migration of " + slots + " to " + target.address()));
+    }
+
+    private boolean owns(NodeReport target, SlotSet slots) {
+        return slots.minus(Survey.of(List.of(target.address()), access).reports().getFirst().slots()).isEmpty();
     }
 
     /**

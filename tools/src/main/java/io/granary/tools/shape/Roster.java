@@ -3,6 +3,7 @@ package io.granary.tools.shape;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.ErrorText;
 import io.granary.tools.cluster.Forecast;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Stability;
@@ -78,6 +79,9 @@ record Roster(Survey listed, Survey all) {
     /** Why no step may begin now; empty if one may. */
     Optional<String> problem() {
         for (NodeReport node : all.reports()) {
+            if (node.contact().says(ErrorText.CLUSTER_DISABLED)) {
+                return Optional.of(node.address() + " is a standalone port, or a server without cluster mode; list the nodes' data ports");
+            }
             if (!node.reachable()) {
                 boolean leaves = node.hasEntry() && node.slots().isEmpty() && !node.runs();
                 return Optional.of(node.address() + " does not answer (" + node.problem() + ")"

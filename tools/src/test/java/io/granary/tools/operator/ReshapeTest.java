@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
 /** {@code granary reshape} on simulated clusters with strong consistency. A string of digits lists nodes by their numbers. */
@@ -79,6 +80,17 @@ class ReshapeTest extends WithOperator {
 
     private static Frame call(Site site, int node, Object... command) throws IOException {
         return Site.call(site.servers().get(node).port(), command);
+    }
+
+    @Simulated
+    void twoIdenticalRunsBothSucceed() throws IOException {
+        try (Site site = site(Setting.DEFAULT, 3, 1, "abcdefgh")) {
+            List<CompletableFuture<Run>> runs = Stream.generate(() -> CompletableFuture.supplyAsync(
+                    () -> Run.printingTo(new StringWriter(), command(site, "01234567", 4, "")), Thread::startVirtualThread))
+                    .limit(2).toList();
+            assertThat(runs).map(CompletableFuture::join).allSatisfy(run -> assertThat(run.code()).as(run.err()).isZero());
+            assertThat(survey(site).owners()).hasSize(4);
+        }
     }
 
     /** Reshapes under load, with a new run for each step. */
