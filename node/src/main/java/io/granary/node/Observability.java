@@ -136,7 +136,7 @@ final class Observability {
                 commands.calls(),
                 commands.errors(),
                 commands.latencies(),
-                SmallSections.cluster(facts.clustered(), peers.formation()::awaitsVote),
+                SmallSections.cluster(facts.clustered(), peers.formation()::awaitsVote, peers.formation()::isDone),
                 SmallSections.databases(
                         keyspace, storage.expiry(), server < 0 ? 0 : StandaloneDatabases.firstOfServer(server)),
                 SmallSections.debug(statistics),

@@ -95,6 +95,11 @@ public final class ClusterFormation implements AutoCloseable {
         return underWay;
     }
 
+    /** Whether this node has seeds, and has got its role in their cluster, which may be that of a spare. From any thread. */
+    public boolean isDone() {
+        return !underWay && !settings.seeds().isEmpty();
+    }
+
     /** Whether this node is on its way, and may still get a vote. From any thread. */
     public boolean awaitsVote() {
         return underWay && settings.voters() > 0;

@@ -55,11 +55,14 @@ public final class SmallSections {
         });
     }
 
-    public static InfoSection cluster(boolean enabled, BooleanSupplier awaitsVote) {
+    public static InfoSection cluster(boolean enabled, BooleanSupplier awaitsVote, BooleanSupplier bootstrapped) {
         return new Section("Cluster", Shown.BY_DEFAULT, out -> {
             out.field("cluster_enabled", enabled);
             if (enabled && awaitsVote.getAsBoolean()) {
                 out.field("cluster_awaits_vote", 1);
+            }
+            if (enabled && bootstrapped.getAsBoolean()) {
+                out.field("cluster_bootstrapped", 1);
             }
         });
     }

@@ -81,6 +81,15 @@ class ImageProgramsTest {
         }
     }
 
+    /** After a scale-in, Compose starts the removed nodes again. */
+    @Test
+    void aNodeThatNoShardNeedsIsHealthy() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1);
+                TestNode spare = TestNode.start("--cluster-enabled", "yes", "--cluster-seed-nodes", cluster.node(0).address())) {
+            awaitHealth(spare.port(), HEALTHY);
+        }
+    }
+
     @Test
     void aLostPrimaryLeavesOtherNodesHealthyUntilTheyStartAgain() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "2000")) {
