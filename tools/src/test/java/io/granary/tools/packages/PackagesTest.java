@@ -105,7 +105,8 @@ class PackagesTest {
     void theArchiveRunsAClusterFromAReadOnlyFolder() throws Exception {
         run("tar", "-xzf", built("granary-*.tar.gz"), "--strip-components=1", "-C", installed);
         assertThat(List.of("README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "THIRD-PARTY.md", "ARCHITECTURE.md", "CONTRIBUTING.md",
-                "docs/operating/install.md")).allMatch(page -> Files.isReadable(installed.resolve(page)));
+                "docs/operating/install.md", "deploy/monitoring/alerts.yml", "deploy/helm/granary/values.yaml"))
+                .allMatch(page -> Files.isReadable(installed.resolve(page)));
         assertThatItHasTheSbomAndTheLicences(installed);
         assertThat(installed.resolve("lib/granary-server.aot"))
                 .as("the AOT cache; the log of the build says why it is missing").isNotEmptyFile();
