@@ -41,7 +41,7 @@ final class LoadBalancerRecipeTest {
         EmbeddedCluster start() {
             return EmbeddedCluster.start(1, "--cluster-shared", "users functions settings", "--repl-diskless-sync-delay", "0",
                     "--standalone-port", Integer.toString(standalonePort), "--metrics-port", Integer.toString(metricsPort),
-                    "--metrics-bind", "127.0.0.1");
+                    "--metrics-bind", "127.0.0.1", "--standalone-forwarding", "no");
         }
 
         String serverLine() {
