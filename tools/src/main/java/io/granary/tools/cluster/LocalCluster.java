@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -50,7 +53,7 @@ public final class LocalCluster {
      * become healthy without them.
      */
     public static LocalCluster resumed(Path data, @Nullable Integer firstPort, @Nullable Integer count) throws IOException {
-        LocalCluster before = existing(data);
+        LocalCluster before = members(data);
         boolean none = before.nodes.isEmpty();
         if (!none && firstPort == null && count == null) {
             return before;
@@ -78,6 +81,34 @@ public final class LocalCluster {
                     .filter(node -> Files.exists(node.configuration()))
                     .sorted((a, b) -> Integer.compare(a.address().port(), b.address().port())).toList());
         }
+    }
+
+    /** The nodes that have a folder, except those that were removed from the cluster. */
+    public static LocalCluster members(Path data) throws IOException {
+        List<LocalNode> all = existing(data).nodes;
+        Set<Integer> known = new HashSet<>();
+        for (LocalNode node : all) {
+            known.addAll(node.knownPorts());
+        }
+        return new LocalCluster(data, all.stream()
+                .filter(node -> known.isEmpty() || known.contains(node.address().port()) || !Files.exists(node.joinedMark())).toList());
+    }
+
+    /** The other nodes of the data directory. */
+    public LocalCluster others() throws IOException {
+        return new LocalCluster(data, existing(data).nodes.stream().filter(node -> !addresses().contains(node.address())).toList());
+    }
+
+    /** Notes that all nodes are members now. A node that the others forget afterwards was removed on purpose. */
+    public void markJoined() throws IOException {
+        for (LocalNode node : nodes) {
+            Files.write(node.joinedMark(), new byte[0]);
+        }
+    }
+
+    /** Whether the nodes run in cluster mode. */
+    public boolean isClustered() {
+        return nodes.stream().allMatch(LocalNode::isClustered);
     }
 
     /** Whether the folders of the nodes have nothing but logs and RDB files. */
@@ -170,7 +201,10 @@ public final class LocalCluster {
         List<LocalNode> members = nodes.stream().filter(node -> node.isMember() && !created.contains(node)).toList();
         Map<LocalNode, Process> started = new LinkedHashMap<>();
         try {
-            start(launcher, SharedPorts.choose(nodes, standaloneServers), deadline, started);
+            // the first directory has the note of the ports, even if its node was removed
+            List<LocalNode> all = Stream.concat(nodes.stream(), others().nodes.stream())
+                    .sorted(Comparator.comparingInt(node -> node.address().port())).toList();
+            start(launcher, isClustered() ? SharedPorts.choose(all, standaloneServers) : List.of(), deadline, started);
             return new LocalCluster(data, List.copyOf(started.keySet()));
         } catch (IOException | RuntimeException failure) {
             new LocalCluster(data, started.keySet().stream().filter(node -> !members.contains(node)).toList()).stopAfter(failure);

@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,20 @@ public final class LocalNode {
     private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
     private static final Set<String> PERSISTENCE = Set.of("appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "pop-delivery");
+
+    private static final String CLUSTER_LINES = """
+            cluster-enabled yes
+            cluster-config-file nodes.conf
+            cluster-node-timeout 5000
+            # A change of these on one node applies to all.
+            cluster-shared users functions settings
+            # The one replica of a primary need not wait for others to share its first copy.
+            repl-diskless-sync-delay 0
+            # A primary that is stopped alone has its replica take over first; `granary down` stops all without that.
+            shutdown-on-sigterm failover
+            """;
+    /** The groups are the port and the slots. */
+    private static final Pattern NODE_LINE = Pattern.compile("\\p{XDigit}{40} \\S*?:(\\d{1,5})@\\S+(?: \\S+){6}( .+)?");
 
     private final Path folder;
     private final Address address;
@@ -66,6 +82,24 @@ public final class LocalNode {
     /** Whether the node has been a member of a cluster. */
     boolean isMember() {
         return Files.exists(folder.resolve("nodes.conf"));
+    }
+
+    /** Whether the node runs in cluster mode. Only {@code up --shape cache} turns it off. */
+    boolean isClustered() {
+        return isNew() || !ConfigExcerpt.of(configuration(), "cluster-enabled"::equals).containsValue("no");
+    }
+
+    /** Exists once the node has been a member of the complete cluster. */
+    Path joinedMark() {
+        return folder.resolve("node.joined");
+    }
+
+    /** The ports of the nodes in this node's {@code nodes.conf}; empty if none of them owns slots. */
+    Set<Integer> knownPorts() throws IOException {
+        List<String> lines = isMember() ? Files.readAllLines(folder.resolve("nodes.conf"), StandardCharsets.ISO_8859_1) : List.of();
+        List<Matcher> entries = lines.stream().map(NODE_LINE::matcher).filter(Matcher::matches).toList();
+        return entries.stream().noneMatch(entry -> entry.group(2) != null) ? Set.of()
+                : entries.stream().map(entry -> Integer.valueOf(entry.group(1))).collect(Collectors.toSet());
     }
 
     Path configuration() {
@@ -147,7 +181,8 @@ public final class LocalNode {
     void configure(@Nullable String user, @Nullable String password, List<String> directives) throws IOException {
         Files.createDirectories(folder);
         earlierFiles = files();
-        String text = firstConfiguration() + directives.stream().map(line -> line.strip() + "\n").collect(Collectors.joining());
+        String text = firstConfiguration() + (directives.contains("cluster-enabled no") ? "" : CLUSTER_LINES)
+                + directives.stream().map(line -> line.strip() + "\n").collect(Collectors.joining());
         if (password == null) {
             Files.writeString(configuration(), text);
             return;
@@ -191,17 +226,8 @@ public final class LocalNode {
                 bind %s
                 dir .
                 logfile %s
-                cluster-enabled yes
-                cluster-config-file nodes.conf
-                cluster-node-timeout 5000
                 # The nodes and their clients share the cores of this machine.
                 io-threads 1
-                # A change of these on one node applies to all.
-                cluster-shared users functions settings
-                # The one replica of a primary need not wait for others to share its first copy.
-                repl-diskless-sync-delay 0
-                # A primary that is stopped alone has its replica take over first; `granary down` stops all without that.
-                shutdown-on-sigterm failover
                 """.formatted(address.port(), address.host(), log().getFileName());
     }
 

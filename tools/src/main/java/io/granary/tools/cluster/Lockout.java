@@ -30,7 +30,7 @@ public record Lockout(Address node, String refusal, @Nullable String rule, boole
     /** The first node that refuses the tools; empty if there is none. */
     public static Optional<Lockout> of(LocalCluster cluster, Access access) throws IOException {
         String user = Objects.requireNonNullElse(access.user(), Users.DEFAULT);
-        Survey survey = Survey.of(cluster.addresses(), access);
+        Survey survey = cluster.isClustered() ? Survey.of(cluster.addresses(), access) : Survey.withServers(cluster.addresses(), access);
         for (LocalNode node : cluster.nodes()) {
             NodeReport report = survey.find(node.address()).orElse(null);
             if (report != null && report.refused()) {

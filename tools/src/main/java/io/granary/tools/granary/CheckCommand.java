@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** {@code granary check}: lists the problems of a cluster. The exit code is 3 if there are any. */
 @Command(name = "check",
         description = {
-            "Checks a cluster for problems.",
+            "Checks a cluster for problems, for use in scripts.",
             "Reports each node's own diagnosis, nodes that are down, slots with no owner or several owners, and nodes that disagree "
                     + "about the topology. The exit code is 3 if there is a problem."})
 final class CheckCommand implements Callable<Integer> {

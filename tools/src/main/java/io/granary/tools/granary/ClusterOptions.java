@@ -127,7 +127,7 @@ final class ClusterOptions {
             String text = nodeGiven() ? nodeOptions.text() : String.join(":", words);
             return new Seeds(List.of(address(text).resolved()), false);
         }
-        List<Address> nodes = LocalCluster.existing(data.path()).addresses();
+        List<Address> nodes = LocalCluster.members(data.path()).addresses();
         if (nodes.isEmpty()) {
             throw new IOException("no cluster in " + data.path() + "; name a node as HOST:PORT, or use granary up");
         }

@@ -27,6 +27,10 @@ final class DownCommand implements Callable<Integer> {
     private OutputOptions output;
 
     @Mixin
+    @SuppressWarnings("unused") // this command asks nothing
+    private Consent consent;
+
+    @Mixin
     private DataFolder data;
 
     @Spec

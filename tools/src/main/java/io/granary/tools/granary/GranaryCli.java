@@ -85,6 +85,7 @@ public final class GranaryCli {
         line.setExecutionStrategy(GranaryCli::run);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.registerConverter(Weight.class, Weight::parse);
+        line.registerConverter(LocalShape.class, LocalShape::parse);
         line.registerConverter(SlotSet.class, GranaryCli::slots);
         return line;
     }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code granary info}: shows how slots, keys and replicas are distributed over the primaries. */
 @Command(name = "info",
         description = {
-            "Shows the primaries of a cluster.",
+            "Shows only the primaries, like redis-cli --cluster info.",
             "The table contains their IDs, keys, slots, memory and replicas."})
 final class InfoCommand implements Callable<Integer> {
 

@@ -27,7 +27,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary rebalance}: moves slots so that every primary has its share of the slots, keys, memory or load. */
-@Command(name = "rebalance", description = "Balances slots across the primaries, moving as few as possible.")
+@Command(name = "rebalance",
+        description = {
+            "Balances slots across the current primaries. To add or remove shards, use reshape.",
+            "It moves as few slots as possible."})
 final class RebalanceCommand implements Callable<Integer> {
 
     private static final int MS_PER_SECOND = 1000;

@@ -21,7 +21,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary reshard}: moves slots from other primaries to one primary. */
-@Command(name = "reshard", description = "Migrates slots to a primary. Prompts for any missing options.")
+@Command(name = "reshard",
+        description = {"Migrates the slots that you choose to one primary.", "Prompts for any missing options."})
 final class ReshardCommand implements Callable<Integer> {
 
     private static final String ALL = "all";

@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code granary status}: shows each node's report about itself. The exit code is 3 unless the cluster is {@link Survey#ok}. */
 @Command(name = "status",
-        description = "Shows the nodes of a cluster.")
+        description = "Shows all nodes, their problems and the remedies. Start here.")
 final class StatusCommand implements Callable<Integer> {
 
     private static final int SHORT_ID = 8;

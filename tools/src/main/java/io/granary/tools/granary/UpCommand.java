@@ -49,6 +49,13 @@ final class UpCommand implements Callable<Integer> {
     /** The tool finds its nodes, their processes and their files by these. */
     private static final Set<String> OWN_DIRECTIVES = Set.of(
             "port", "dir", "logfile", "daemonize", "cluster-enabled", "cluster-config-file");
+    private static final List<String> CLUSTER_OPTIONS = List.of("--nodes", "--replicas", "--promise", "--voters", "--witness",
+            "--standalone-servers", "--sentinel-port", "--replica-port", "--from");
+
+    @Option(names = "--shape", paramLabel = "SHAPE",
+            description = "a setup of the Helm chart: cache (one node without cluster mode, which evicts keys), three-nodes (one shard "
+                    + "for a job queue, with Sentinel ports), or sharded (three shards). The last two have strong consistency")
+    private @Nullable LocalShape shape;
 
     @Option(names = "--nodes", paramLabel = "N",
             description = "the number of nodes (default: as in the data directory, else " + LocalCluster.NODES + ")")
@@ -125,11 +132,21 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, standaloneServers == null || standaloneServers >= 1 && standaloneServers <= 4,
                 "--standalone-servers must be in 1..4");
         directives.forEach(this::requireUsable);
+        if (shape != null) {
+            apply(shape);
+        }
         ClusterCopy copy = new ClusterCopy(data.path().resolve("copy"));
-        if (source != null) {
+        if (source != null && shape != LocalShape.CACHE) {
             take(copy, source);
         }
         LocalCluster cluster = LocalCluster.resumed(data.path(), port, nodes);
+        if (shape == LocalShape.CACHE || !cluster.isClustered()) {
+            CLUSTER_OPTIONS.forEach(option -> Usage.require(spec, !spec.commandLine().getParseResult().hasMatchedOption(option),
+                    option + " does not apply to a cache, which is one node without cluster mode"));
+        }
+        if (shape == LocalShape.THREE_NODES && sentinelPort == null) {
+            sentinelPort = cluster.lastPort() + 1;
+        }
         int count = cluster.nodes().size();
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
@@ -178,7 +195,15 @@ final class UpCommand implements Callable<Integer> {
             startedNodes.stopAfter(open);
             throw open;
         }
+        if (!cluster.isClustered()) {
+            showCache(cluster, started, deadline.elapsedSeconds(), metrics, screen);
+            return ExitCode.OK;
+        }
+        stopRemovedNodes(cluster, deadline, screen);
         boolean formed = form(cluster, access, deadline);
+        if (formed) {
+            cluster.markJoined();
+        }
         Optional<Survey> settled = formed ? Optional.of(settle(cluster, access, deadline)) : Optional.empty();
         Optional<ClusterPromise> promised = settled.flatMap(ClusterPromise::of);
         Optional<ClusterVoters> named = settled.map(Survey::voters).filter(ClusterVoters::areNamed);
@@ -211,20 +236,13 @@ final class UpCommand implements Callable<Integer> {
             if (!sentinels.isEmpty()) {
                 screen.say("  sentinels " + String.join(",", texts(sentinels)));
             }
-            if (!metrics.isEmpty()) {
-                screen.say("  metrics   " + String.join(",", texts(metrics)));
-            }
-            screen.say("  look      " + Suggestion.of("status") + data.option() + (credentials.given() ? " --askpass" : ""));
-            screen.say("  stop      " + Suggestion.of("down") + data.option());
+            showNextSteps(metrics, screen);
         } else {
             explain(Survey.spreadingFrom(cluster.addresses(), access), screen);
         }
-        Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds);
+        Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds, metrics);
         if (!sentinels.isEmpty()) {
             facts.put("sentinels", texts(sentinels));
-        }
-        if (!metrics.isEmpty()) {
-            facts.put("metrics", texts(metrics));
         }
         if (source != null) {
             facts.put("copiedKeys", copied);
@@ -235,6 +253,49 @@ final class UpCommand implements Callable<Integer> {
         site.ifPresent(known -> facts.put("site", known.facts()));
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    /** Sets the options that a shape stands for. A line of {@code --directive} takes precedence. */
+    private void apply(LocalShape wanted) throws IOException {
+        Usage.require(spec, nodes == null && replicas == null && !witness, "--shape replaces --nodes, --replicas and --witness");
+        LocalCluster present = LocalCluster.members(data.path());
+        boolean cache = wanted == LocalShape.CACHE;
+        if (!present.nodes().isEmpty() && (present.nodes().size() != wanted.nodes() || present.isClustered() == cache)) {
+            throw new IOException(shown(data.path()) + " has another setup. To run both, name another directory and a free port, such as"
+                    + " --data " + wanted + " --port " + (present.lastPort() + 10));
+        }
+        nodes = present.nodes().isEmpty() ? wanted.nodes() : null;
+        replicas = wanted.replicasEach();
+        voters |= wanted == LocalShape.THREE_NODES;
+        promise |= !cache;
+        directives.addAll(0, Stream.concat(wanted.directives().stream(),
+                        cache && present.nodes().isEmpty() ? Stream.of(LocalShape.CACHE_MEMORY) : Stream.empty())
+                .filter(line -> !hasDirective(line.split(" ", 2)[0])).toList());
+    }
+
+    /** A removed node would still accept its share of the clients of the standalone port. */
+    private void stopRemovedNodes(LocalCluster cluster, Deadline deadline, Screen screen) throws IOException {
+        LocalCluster removed = cluster.others();
+        if (removed.stop(deadline) > 0) {
+            screen.warn("Stopped the nodes that were removed from the cluster: " + removed.addresses() + ". --nodes adds them again");
+        }
+    }
+
+    private void showCache(LocalCluster cache, int started, double seconds, Map<Address, Address> metrics, Screen screen) {
+        Address node = cache.addresses().getFirst();
+        screen.say(String.format(Locale.ROOT, "%s: 1 node on %s, %s (%.1f s), data in %s", screen.good("The cache is ok"), node,
+                started == 0 ? "ran already" : "started", seconds, shown(data.path())));
+        screen.say("  connect   redis-cli -p " + node.port() + (cache.openNodes().isEmpty() ? " --askpass" : "") + "   or redis://" + node);
+        showNextSteps(metrics, screen);
+        screen.print(facts(cache, List.of(), true, started, seconds, metrics));
+    }
+
+    private void showNextSteps(Map<Address, Address> metrics, Screen screen) {
+        if (!metrics.isEmpty()) {
+            screen.say("  metrics   " + String.join(",", texts(metrics)));
+        }
+        screen.say("  look      " + Suggestion.of("status") + data.option() + (credentials.given() ? " --askpass" : ""));
+        screen.say("  stop      " + Suggestion.of("down") + data.option());
     }
 
     /** A further address for each node, from the port of an option on; none without the option. */
@@ -270,6 +331,7 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, !OWN_DIRECTIVES.contains(name), "--directive cannot set " + name + ", which this command chooses");
         Usage.require(spec, !name.equals("sentinel-port"), "each node needs its own sentinel-port: use --sentinel-port");
         Usage.require(spec, !name.equals("standalone-replica-port"), "each node needs its own " + name + ": use --replica-port");
+        Usage.require(spec, !name.equals("standalone-forwarding"), "the nodes share one standalone port, so they always forward");
         Usage.require(spec, !name.equals("cluster-witness"), "not all nodes can be witnesses: use --witness");
     }
 
@@ -347,7 +409,8 @@ final class UpCommand implements Callable<Integer> {
     }
 
     private Map<String, Object> facts(
-            LocalCluster cluster, List<Integer> standalonePorts, boolean formed, int started, double seconds) {
+            LocalCluster cluster, List<Integer> standalonePorts, boolean formed, int started, double seconds,
+            Map<Address, Address> metrics) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", formed);
         facts.put("nodes", cluster.addresses().stream().map(Address::toString).toList());
@@ -356,6 +419,9 @@ final class UpCommand implements Callable<Integer> {
         facts.put("started", started);
         facts.put("seconds", Math.round(seconds * 1000) / 1000.0);
         facts.put("data", data.path().toString());
+        if (!metrics.isEmpty()) {
+            facts.put("metrics", texts(metrics));
+        }
         return facts;
     }
 

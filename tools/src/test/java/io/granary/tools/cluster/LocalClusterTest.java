@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.Slot;
@@ -9,6 +10,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -74,6 +76,22 @@ class LocalClusterTest {
         cluster.stop(Deadline.inSeconds(30));
         cluster.wipe();
         assertThat(folder.resolve("data")).doesNotExist();
+    }
+
+    @Test
+    @Tag("system")
+    void aNodeThatWasRemovedStaysOut() throws IOException {
+        Path data = folder.resolve("data");
+        up();
+        cluster.markJoined();
+        List<Address> nodes = cluster.addresses();
+        Run.expecting(0, "del-node", nodes.getFirst().toString(), nodes.getLast().toString(), "--yes");
+
+        await().until(() -> LocalCluster.resumed(data, null, null).addresses().equals(nodes.subList(0, NODES - 1)));
+        assertThat(LocalCluster.members(data).others().addresses()).containsExactly(nodes.getLast());
+        assertThat(LocalCluster.resumed(data, null, NODES).addresses()).isEqualTo(nodes);
+        assertThat(Run.expecting(0, "down", "--data", data.toString(), "--wipe", "--yes").out()).contains(NODES + " nodes stopped");
+        assertThat(data).doesNotExist();
     }
 
     @Test

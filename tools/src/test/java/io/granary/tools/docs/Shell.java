@@ -67,7 +67,7 @@ final class Shell implements AutoCloseable {
 
     /** The text of the page with the addresses and ports that are in use here. */
     String withAddresses(String text) {
-        String local = text.replace("10.0.0.", "127.0.0.").replace("bin/granary up", "bin/granary up --port 7001")
+        String local = text.replace("10.0.0.", "127.0.0.").replaceAll("bin/granary up(?!.*(--port|--data))", "$0 --port 7001")
                 .replaceAll("\\b6379\\b", "7000");
         return PORT.matcher(local).replaceAll(found -> {
             int port = Integer.parseInt(found.group(1));
