@@ -146,7 +146,7 @@ class ContinuousBackupTest {
     @Simulated
     void aSecondWaitsForAPrimaryThatLoadsItsFiles() throws IOException {
         cluster.close();
-        cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--key-load-delay", "1000000");
+        cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--key-load-delay", "1000000", "--rdbcompression", "zstd");
         long second;
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             for (int i = 0; i < 3; i++) {

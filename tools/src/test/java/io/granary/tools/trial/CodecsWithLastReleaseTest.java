@@ -54,6 +54,8 @@ class CodecsWithLastReleaseTest {
             Run.expecting(0, "failover", any, old.address().toString());
             assertThat(old.ask("GET", "m")).isEqualTo("value");
 
+            // the answer to a PSYNC that is still under way would undo the change of the ID
+            await().atMost(TIMEOUT).until(() -> node.ask("INFO", "replication").text().contains("master_link_status:up"));
             long syncs = old.info("stats").number("sync_full");
             node.ask("DEBUG", "CHANGE-REPL-ID");
             old.ask("CLIENT", "KILL", "TYPE", "replica");
