@@ -155,8 +155,8 @@ final class SessionInput {
      * sends more, so the session goes on reading: to stop and to begin again takes two system calls for each request.
      */
     void checkBacklog() {
-        if (session.registry().evictsInBurst(session)
-                || (expectsMuch() && !waiting.isSpilled() && session.registry().refusesRequest(session, waiting.size()))) {
+        if ((expectsMuch() && !waiting.isSpilled() && session.registry().refusesRequest(session, waiting.size()))
+                || session.registry().evictsInBurst(session)) {
             evict();
         }
         Channel channel = session.channel();

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.modules.DataTypes;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.ConfirmedReads;
+import io.granary.node.process.MemoryClaims;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.UnknownDialectException;
 import io.granary.resp.RequestEncoder;
@@ -198,6 +199,7 @@ final class KeyMigration {
         int next = from;
         while (next < transfer.keys().size() && sent.size() < PIECE_KEYS && bytes < PIECE_BYTES) {
             byte[] key = transfer.keys().get(next++);
+            claimMemory(key);
             long length = send(key);
             if (length > 0) {
                 sent.add(key);
@@ -247,6 +249,32 @@ final class KeyMigration {
         }
     }
 
+    /** Lets a cache evict keys for the payload of a key. Inside a transaction it cannot, because this thread holds the lock. */
+    private void claimMemory(byte[] key) {
+        MemoryClaims claims = services.condition().budget().claims();
+        StripeLock lock = keyspace.lock(transfer.slot());
+        if (lock.heldByCurrentThread() || !claims.arePossible()) {
+            return;
+        }
+        long bytes;
+        lock.lock();
+        try {
+            SlotStore store = keyspace.store(transfer.database(), transfer.slot());
+            long record = store.find(key);
+            bytes = record == SlotStore.NONE ? 0 : payloadBytes(store, record);
+        } finally {
+            lock.unlock();
+        }
+        if (bytes > AllocationGate.LARGE_BYTES) {
+            claims.await(bytes);
+        }
+    }
+
+    /** The payload is built in one buffer, and copied into another. */
+    private static long payloadBytes(SlotStore store, long record) {
+        return 2 * store.plainMemoryUsage(record);
+    }
+
     /** Sends a key. Returns the length of its serialized value, 0 if the key no longer exists or cannot be sent. */
     private long send(byte[] key) throws TransferException {
         try (Arena arena = Arena.ofConfined()) {
@@ -268,8 +296,7 @@ final class KeyMigration {
                     unsent = TransferException.of(ValueCheck.error(store, record));
                     return 0;
                 }
-                // the payload is built in one buffer, and copied into another
-                long bytes = 2 * store.plainMemoryUsage(record);
+                long bytes = payloadBytes(store, record);
                 if (bytes > AllocationGate.LARGE_BYTES && JavaHeap.exceedsBudget(bytes, true)) {
                     unsent = TransferException.of(Errors.BEYOND_LIMIT);
                     return 0;

@@ -152,15 +152,16 @@ public final class MemoryBudget {
         return reservedBytes.get();
     }
 
-    /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first. */
+    /** Whether a consumer has to give up the bytes that it holds. The cause of a shortage goes first, unless a claim is ending it. */
     public boolean mustGiveWay(MemoryPart part, long heldBytes) {
         return isLimited() && heldBytes > limit.keptBytes() && !hasRoom(0, false)
-                && noted(pressure == MemoryPressure.FULL || isCause(part, Math.max(heldBytes, ledger.bytes(part))));
+                && noted(pressure == MemoryPressure.FULL
+                        || (!claims.areOpen() && isCause(part, Math.max(heldBytes, ledger.bytes(part)))));
     }
 
     /** Whether the node or its machine needs the memory that is kept only as a precaution. */
     public boolean isLow() {
-        return pressure.reaches(MemoryPressure.LOW) || claims.waitingBytes() > 0
+        return pressure.reaches(MemoryPressure.LOW) || claims.areOpen()
                 || Machine.availableBytes() < Machine.memoryBytes() / MACHINE_DIVISOR;
     }
 

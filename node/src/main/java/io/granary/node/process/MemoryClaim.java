@@ -46,19 +46,16 @@ public final class MemoryClaim {
 
     /** Takes a step. Returns the nanoseconds until the next one, or {@link #ENDED}. The caller holds no lock of a slot. */
     public long advance() {
-        if (bytes == 0 && !begin()) {
-            return ENDED;
-        }
-        long pauseNanos = step();
+        long pauseNanos = bytes > 0 || begin() ? step() : ENDED;
         if (pauseNanos == ENDED) {
-            budget.claims().countWaiting(-bytes);
+            abandon();
         }
         return pauseNanos;
     }
 
     /** Ends a claim that {@link #advance} has not ended, because its consumer is gone. */
     public void abandon() {
-        budget.claims().countWaiting(-bytes);
+        budget.claims().ended(bytes);
     }
 
     private boolean begin() {
@@ -76,7 +73,7 @@ public final class MemoryClaim {
         }
         bytes = Math.max(1, Math.min(wantedBytes, mostBytes));
         progressNanos = clock.nanos();
-        budget.claims().countWaiting(bytes);
+        budget.claims().begun(bytes);
         return true;
     }
 

@@ -2,6 +2,7 @@ package io.granary.node.process;
 
 import io.granary.node.system.Clock;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,7 @@ public final class MemoryClaims {
     private final MemoryBudget budget;
     private final Clock clock;
     private final AtomicLong waitingBytes = new AtomicLong();
+    private final AtomicInteger open = new AtomicInteger();
     private volatile @Nullable Cache cache;
 
     MemoryClaims(MemoryBudget budget, Clock clock) {
@@ -47,8 +49,18 @@ public final class MemoryClaims {
         return waitingBytes.get();
     }
 
-    void countWaiting(long bytes) {
+    /** Whether any consumer waits for a claim. */
+    boolean areOpen() {
+        return open.get() > 0;
+    }
+
+    void begun(long bytes) {
         waitingBytes.addAndGet(bytes);
+    }
+
+    void ended(long bytes) {
+        waitingBytes.addAndGet(-bytes);
+        open.decrementAndGet();
     }
 
     /**
@@ -65,6 +77,7 @@ public final class MemoryClaims {
             budget.report().noteRefusal();
             return null;
         }
+        open.incrementAndGet();
         return new MemoryClaim(budget, from, clock, bytes, ownBytes, keys, previous == null ? 0 : previous.bytes());
     }
 

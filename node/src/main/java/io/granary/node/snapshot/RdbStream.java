@@ -202,7 +202,7 @@ public final class RdbStream {
             interruptible = null;
             Thread.interrupted();
         }
-        sink.failed(missing == null ? reason : new IOException(missing));
+        sink.failed(missing == null ? reason : new AbandonedSnapshotException(missing));
     }
 
     private static InterruptedException givenUp() {
@@ -344,7 +344,7 @@ public final class RdbStream {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (MemoryExhaustedException _) {
-            throw new IOException(RecordCopies.NO_MEMORY);
+            throw new AbandonedSnapshotException(RecordCopies.NO_MEMORY);
         }
     }
 

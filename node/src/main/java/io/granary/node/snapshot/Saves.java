@@ -72,6 +72,9 @@ public final class Saves {
     private volatile long lastTryMs;
     /** Whether the {@link DiskBudget} has stopped the last save. */
     private volatile boolean yielded;
+    /** Whether the node has abandoned the last save for lack of memory, and whether it still has to repeat that save. */
+    private volatile boolean abandoned;
+    private volatile boolean repeats;
     private long changesAtTheCut;
     /** How often FLUSHALL has deleted what the file has, so that the file must be replaced. */
     private final AtomicInteger flushes = new AtomicInteger();
@@ -122,7 +125,7 @@ public final class Saves {
     }
 
     private void refuseOrAllow() {
-        refusal.accept(stopsWrites.value() && hasPoints() && state().failing() && !yielded);
+        refusal.accept(stopsWrites.value() && hasPoints() && state().failing() && !yielded && !abandoned);
     }
 
     /** Whether the last save has left its disk space to an append-only file that has all data. */
@@ -189,6 +192,7 @@ public final class Saves {
         backgroundEnd = end;
         background = begun.get();
         lastTryMs = startedMs;
+        repeats = false;
         log.notice("Background saving started by pid " + ProcessHandle.current().pid());
         return true;
     }
@@ -206,6 +210,7 @@ public final class Saves {
             boolean givenUp = failure instanceof InterruptedException;
             log.warning(givenUp ? "Background saving was given up" : "Background saving error");
             state.updateAndGet(before -> (givenUp ? before : before.failed(reason(failure))).lasted(seconds));
+            repeats = failure instanceof AbandonedSnapshotException;
         }
         refuseOrAllow();
     }
@@ -267,6 +272,7 @@ public final class Saves {
             // a cancelled save does not change the last result
             if (!(failure instanceof InterruptedException)) {
                 yielded = failure instanceof DiskBudget.Reserved;
+                abandoned = failure instanceof AbandonedSnapshotException;
             }
             if (failure == null) {
                 cutsSaved = cuts.get();
@@ -398,6 +404,9 @@ public final class Saves {
         } else if (isDueForSlots(clock.unixMs())) {
             log.notice("Slots have moved to this shard. Saving...");
             begin();
+        } else if (isDueAgain(clock.unixMs())) {
+            log.notice("The last save was abandoned for lack of memory. Saving...");
+            begin();
         }
     }
 
@@ -408,7 +417,11 @@ public final class Saves {
     /** Whether a save is due, or will be without further changes in so many milliseconds. */
     public boolean isDueWithin(long ms) {
         long thenMs = clock.unixMs() + ms;
-        return scheduled.get() || reached(thenMs) != null || isDueForSlots(thenMs);
+        return scheduled.get() || reached(thenMs) != null || isDueForSlots(thenMs) || isDueAgain(thenMs);
+    }
+
+    private boolean isDueAgain(long nowMs) {
+        return repeats && state().failing() && !waitsAfterFailure(nowMs);
     }
 
     private boolean isDueForSlots(long nowMs) {

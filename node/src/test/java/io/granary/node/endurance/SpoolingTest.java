@@ -179,7 +179,8 @@ class SpoolingTest {
     }
 
     @Simulated
-    void oldPartsOfLargeValuesSlowTheWritersDown() {
+    void oldPartsOfLargeValuesSlowTheWritersDownAndAnAbandonedSaveIsRepeated() {
+        configure("save", "99999 1");
         change(i -> new String[] {"DEL", "{b}" + i});
         change(i -> new String[] {"RPUSH", "{b}list", "a".repeat(VALUE_BYTES)});
         // in an earlier slot, so that the snapshot rests before the list
@@ -189,6 +190,10 @@ class SpoolingTest {
         change(i -> new String[] {"LSET", "{b}list", Integer.toString(i), "b".repeat(VALUE_BYTES)});
         assertThat(figure("repl_throttled_ms")).isPositive();
         Simulation.awaitLogged("no memory is left for what writers change", 0);
+        cluster.await("the save has failed", () -> primary.ask("INFO", "persistence").contains("rdb_last_bgsave_status:err"));
+        assertThat(primary.ask("SET", "{b}after", "1")).isEqualTo("OK");
+        configure("rdb-key-save-delay", "0");
+        cluster.await("the save is repeated", () -> primary.ask("INFO", "persistence").contains("rdb_last_bgsave_status:ok"));
     }
 
     /** The records go to one spool. The changes are held back in another one, and must follow them in their order. */

@@ -2,6 +2,7 @@ package io.granary.tools.trial;
 
 import static io.granary.tools.trial.LargeValue.KEY;
 import static io.granary.tools.trial.LargeValue.TARGET;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The oracle of caches: a full cache accepts what an empty one accepts. The requests come from the command table. They run on a
@@ -33,7 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Before each request, the cache is filled to its {@code maxmemory} again. The empty cache gets only the requests that the full one has
  * refused. Both are processes in cgroups.
  *
- * <p>{@code -Dgranary.values=LIST,SET} chooses the values.
+ * <p>{@code -Dgranary.values=LIST,SET} chooses the values. {@code -Dgranary.setups=1024,1024-compression-save} chooses the limits in MB
+ * and the conditions.
  */
 class FullCacheCommandsTest {
 
@@ -48,6 +50,7 @@ class FullCacheCommandsTest {
     private Path directory;
     private final List<String> violations = new ArrayList<>();
     private long limitBytes;
+    private boolean warmsUp;
     private boolean compresses;
     private boolean saves;
     /** The target of MIGRATE. */
@@ -65,19 +68,25 @@ class FullCacheCommandsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"256, false, false", "256, true, true", "1024, false, true", "1024, true, false"})
+    @MethodSource("setups")
     @Tag("soak")
-    void aFullCacheAcceptsAllCommands(int limitMb, boolean withCompression, boolean duringSave) throws IOException {
-        run(limitMb, true, withCompression, duringSave, Stream.of(LargeValue.values()).filter(LargeValue::isScalable).toList());
+    void aFullCacheAcceptsAllCommands(String setup) throws IOException {
+        run(Integer.parseInt(setup.split("-", -1)[0]), true, setup.contains("compression"), setup.contains("save"),
+                Stream.of(LargeValue.values()).filter(LargeValue::isScalable).toList());
     }
 
-    private void run(int limitMb, boolean warmsUp, boolean withCompression, boolean duringSave, List<LargeValue> values)
+    static String[] setups() {
+        return System.getProperty("granary.setups", "256,256-compression-save").split(",", -1);
+    }
+
+    private void run(int limitMb, boolean withWarmUp, boolean withCompression, boolean duringSave, List<LargeValue> values)
             throws IOException {
         limitBytes = (long) limitMb << 20;
+        warmsUp = withWarmUp;
         compresses = withCompression;
         saves = duringSave;
         String chosen = System.getProperty("granary.values");
-        try (TestNode embedded = TestNode.start(); Cache cache = new Cache(warmsUp)) {
+        try (TestNode embedded = TestNode.start(); Cache cache = new Cache()) {
             other = embedded;
             full = cache;
             for (LargeValue value : chosen == null ? values : Stream.of(chosen.split(",", -1)).map(LargeValue::valueOf).toList()) {
@@ -136,13 +145,14 @@ class FullCacheCommandsTest {
         }
         long evicted = full.node.info("stats", "evicted_keys");
         Frame reply = full.send(command, form, request);
+        String state = isRefusal(reply) ? full.state() : "";
         requests++;
         evicting += full.node.info("stats", "evicted_keys") > evicted + 100 ? 1 : 0;
         if (isRefusal(reply)) {
-            empty = empty == null ? new Cache(false) : empty;
+            empty = empty == null ? new Cache() : empty;
             empty.prepare(value);
             if (!isRefusal(empty.send(command, form, request))) {
-                String violation = "%s, %s, %.100s: %s".formatted(value, form, String.join(" ", request), reply.text());
+                String violation = "%s, %s, %.100s: %s (%s)".formatted(value, form, String.join(" ", request), reply.text(), state);
                 System.out.println(violation);
                 violations.add(violation);
             }
@@ -177,7 +187,7 @@ class FullCacheCommandsTest {
         private @Nullable LargeValue stored;
         private boolean changed;
 
-        Cache(boolean warmsUp) throws IOException {
+        Cache() throws IOException {
             node = new LimitedNode(directory, limitBytes, "appendonly=no", "maxmemory=auto", "maxmemory-policy=volatile-lru",
                     "compression=" + (compresses ? "yes" : "no"), "save=99999 1", "rdb-key-save-delay=200");
             try {
@@ -208,6 +218,15 @@ class FullCacheCommandsTest {
 
         /** Returns the reply of the request, or the error of its unit. */
         Frame send(Command<?> command, Form form, List<String> request) throws IOException {
+            Frame reply = attempt(command, form, request);
+            if (isRefusal(reply)) {
+                // the node closes the connection if the request was still arriving
+                node.reconnect();
+            }
+            return reply;
+        }
+
+        private Frame attempt(Command<?> command, Form form, List<String> request) throws IOException {
             changed = command.is(CommandFlag.WRITE) || CHANGED_BY_READS.contains(command.group());
             try (Connection target = other.connect()) {
                 target.ask("FLUSHALL");
@@ -224,9 +243,13 @@ class FullCacheCommandsTest {
                     }
                 };
             } catch (RuntimeException | AssertionError closed) {
-                node.reconnect();
+                System.out.printf("%s, %.100s: %s%n%s%n", form, String.join(" ", request), closed, node.log());
                 return new Frame.ErrorFrame("LOST " + closed);
             }
+        }
+
+        String state() {
+            return node.ask("INFO").text().lines().filter(line -> line.matches("(mem_budget_|jvm_heap|db0).*")).collect(joining(" "));
         }
 
         private Frame ask(List<String> prefix, List<String> request) {

@@ -95,8 +95,12 @@ final class LimitedNode implements AutoCloseable {
 
     private void requireAlive() throws IOException {
         if (!process.isAlive()) {
-            throw new AssertionError("The node has ended with " + process.exitValue() + ":\n" + Files.readString(directory.resolve("log")));
+            throw new AssertionError("The node has ended with " + process.exitValue() + ":\n" + log());
         }
+    }
+
+    String log() throws IOException {
+        return Files.readString(directory.resolve("log"));
     }
 
     void takeAllSlots() {
