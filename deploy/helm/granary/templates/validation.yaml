@@ -44,8 +44,9 @@
 {{- fail "memory must be at least 256Mi." }}
 {{- end }}
 {{- $compresses := has (toString .Values.directives.compression | lower) (list "yes" "true") }}
-{{- if and $compresses (include "granary.isCluster" .) (not .Values.storage.size) }}
-{{- fail "Compression needs storage.size, because files hold uncompressed values. Plan four times the memory times the ratio." }}
+{{- $filesShrink := regexMatch "(?m)^rdbcompression zstd$" (regexFindAll "(?m)^rdbcompression .*$" (include "granary.directives" .) -1 | last | toString) }}
+{{- if and $compresses (not $filesShrink) (include "granary.isCluster" .) (not .Values.storage.size) }}
+{{- fail "Compression without rdbcompression zstd needs storage.size. Plan four times the memory times the ratio." }}
 {{- end }}
 {{- if and .Values.tls.issuerRef (not .Values.tls.enabled) }}
 {{- fail "tls.issuerRef needs tls.enabled." }}

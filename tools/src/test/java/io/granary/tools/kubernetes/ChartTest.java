@@ -120,6 +120,12 @@ class ChartTest {
     }
 
     @Test
+    void compressionAlsoCompressesFilesAndFullSyncs() throws IOException {
+        assertThat(render(SECRET, "--set=directives.compression=yes")).contains("rdbcompression zstd", "repl-compression zstd");
+        assertThat(render(SECRET, "--set=directives.compression=yes,image.tag=0.6.0,storage.size=9Gi")).doesNotContain("zstd");
+    }
+
+    @Test
     void theHooksAreNoEndpointsAndRunInEachOperation() throws IOException {
         Manifests hooks = Manifests.parse(render(SECRET, "--show-only=templates/hooks.yaml"));
         for (String phase : List.of("pre", "post")) {
@@ -229,7 +235,7 @@ class ChartTest {
             shape=cache,shards=2        | A cache is one pod
             replicasEach=0              | needs a replica in each shard
             directives.port=7000        | Remove directives.port
-            directives.compression=yes  | needs storage.size
+            directives.compression=yes,directives.rdbcompression=yes | needs storage.size
             backup.schedule=@daily      | needs backup.existingClaim
             """)
     void wrongValuesAreRefused(String values, String message) {
