@@ -217,7 +217,7 @@ final class OpenValues {
 
         long closeOldest() {
             Value value = values.pollFirstEntry().getKey();
-            if (value.equals(latest)) {
+            if (latest != null && latest.equals(value)) {
                 latest = null;
             }
             if (values.isEmpty()) {

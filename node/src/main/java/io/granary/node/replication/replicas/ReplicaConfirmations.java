@@ -124,8 +124,9 @@ final class ReplicaConfirmations {
 
     /** The silent replicas that have ceased to count since the last call. */
     List<NodeId> takeExcluded(Predicate<NodeId> counts) {
-        List<NodeId> excluded = replicas.keySet().stream()
-                .filter(node -> isSilent(node) && replicas.get(node).counted && !counts.test(node)).toList();
+        List<NodeId> excluded = replicas.entrySet().stream()
+                .filter(each -> each.getValue().silent && each.getValue().counted && !counts.test(each.getKey()))
+                .map(Map.Entry::getKey).toList();
         replicas.forEach((node, progress) -> progress.counted = counts.test(node));
         return excluded;
     }
