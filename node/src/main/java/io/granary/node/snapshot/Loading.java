@@ -5,11 +5,13 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.persistence.codec.PlainChannel;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -93,11 +95,24 @@ public final class Loading implements ObsoleteFiles.Files {
 
     /** Hands the file to a keeper if it is not the one that this node has left. From then on it counts as the node's own. */
     public void checkOrigin(Consumer<Path> keeper) {
+        if (hasFile()) {
+            noteCodec();
+        }
         // earlier releases renew only the mark of a complete file
         if (hasFile() && own.contradicts(file(), 0) && !inspect().whole()) {
             keeper.accept(file());
         }
         own.set(file(), 0);
+    }
+
+    /** A node that loads its append-only file never reads the RDB file, but a downgrade has to know its codec. */
+    private void noteCodec() {
+        try (ReadableByteChannel source = disk.open(file()); PlainChannel plain = PlainChannel.ofRdb(source, 0)) {
+            plain.read(ByteBuffer.allocate(1));
+            codecs().rdbFileHas(plain.codec());
+        } catch (IOException _) {
+            // its load reports the reason
+        }
     }
 
     /** The replication ID and offset in the file; null if there are none. */
