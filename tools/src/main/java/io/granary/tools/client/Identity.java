@@ -26,11 +26,11 @@ public sealed interface Identity {
         }
     }
 
-    /** The {@code run_id} of a server without a cluster, which changes with each restart. */
+    /** The {@code run_id} of a server without a cluster, which changes with each restart. It is empty if the server has none. */
     record RunId(String id) implements Identity {
         @Override
         public boolean isAt(Connection connection) throws IOException {
-            return connection.text("INFO", "server").contains("run_id:" + id);
+            return id.isEmpty() || connection.text("INFO", "server").contains("run_id:" + id);
         }
     }
 }

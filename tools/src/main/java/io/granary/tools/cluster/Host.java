@@ -1,6 +1,8 @@
 package io.granary.tools.cluster;
 
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;
@@ -30,7 +32,17 @@ public record Host(String name, Set<InetAddress> addresses) {
     public boolean has(NodeReport node) {
         String address = node.address().host();
         return address.equalsIgnoreCase(name) || node.hasEntry() && node.self().hostname().equalsIgnoreCase(name)
-                || node.location().host().equalsIgnoreCase(name) || !Collections.disjoint(addresses, resolved(address));
+                || node.location().host().equalsIgnoreCase(name) || !Collections.disjoint(addresses, resolved(address))
+                || (addresses.contains(InetAddress.getLoopbackAddress()) && resolved(address).stream().anyMatch(Host::isOwn));
+    }
+
+    /** A node on this machine may announce another address than the loopback address at which the operator has reached it. */
+    private static boolean isOwn(InetAddress address) {
+        try {
+            return !address.isLoopbackAddress() && NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException _) {
+            return false;
+        }
     }
 
     @Override

@@ -55,7 +55,7 @@ public final class LocalCluster {
     public static LocalCluster resumed(Path data, @Nullable Integer firstPort, @Nullable Integer count) throws IOException {
         LocalCluster before = members(data);
         boolean none = before.nodes.isEmpty();
-        if (!none && firstPort == null && count == null) {
+        if (!none && count == null && (firstPort == null || firstPort == existing(data).firstPort())) {
             return before;
         }
         LocalCluster resumed = of(data, firstPort != null ? firstPort : none ? FIRST_PORT : before.firstPort(),
