@@ -90,6 +90,16 @@ class FullCacheTest {
     }
 
     @Simulated
+    void aRunawayScriptDoesNotEmptyTheCache() throws IOException {
+        start();
+        fill();
+        long before = Long.parseLong(client.ask("DBSIZE").text());
+
+        assertThat(client.ask("EVAL_RO", "local t = {} for i = 1, 1e4 do t[i] = string.rep('x', 1e5) .. i end", "0").isError()).isTrue();
+        assertThat(Long.parseLong(client.ask("DBSIZE").text())).isGreaterThan(before / 2);
+    }
+
+    @Simulated
     void aLargeRequestEvictsKeysAndTheDataGrowAgain() throws IOException {
         start("--activedefrag", "no");
         fill();

@@ -112,7 +112,7 @@ public final class Suspension {
             reasons.remove(Reason.LOCK);
             reasons.remove(Reason.PAUSE);
             if (blocked == null && withheld == null) {
-                session.goOn();
+                resume();
             }
         });
     }
@@ -200,8 +200,15 @@ public final class Suspension {
         }
         reasons.remove(Reason.MEMORY);
         endedClaim = claim;
+        resume();
+    }
+
+    /** A request that runs in steps keeps its last claim until it ends, so that it cannot claim the same memory again and again. */
+    private void resume() {
         session.goOn();
-        endedClaim = null;
+        if (progress == null) {
+            endedClaim = null;
+        }
     }
 
     // ---- commands that are answered later ----

@@ -17,6 +17,8 @@ public final class MemoryClaim {
     /** The result of {@link #advance} when the consumer should try again. */
     public static final long ENDED = -1;
 
+    /** A need of unknown size gets at most this fraction of the limit. A runaway script would otherwise empty the cache. */
+    private static final int GUESSED_SHARE = 4;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(7);
@@ -65,7 +67,8 @@ public final class MemoryClaim {
             return false;
         }
         long roomBytes = budget.roomBytes();
-        long mostBytes = roomBytes + cache.releasableBytes();
+        long mostBytes = Math.min(roomBytes + cache.releasableBytes(),
+                Math.max(leastBytes + budget.limit().keptBytes(), budget.limit().bytes() / GUESSED_SHARE));
         long wantedBytes = Math.max(leastBytes, Math.max(roomBytes, previousBytes) / 4 * 5) + budget.limit().keptBytes();
         last = wantedBytes >= mostBytes;
         if (leastBytes > mostBytes) {

@@ -1,5 +1,6 @@
 package io.granary.node.features.compression;
 
+import io.granary.node.condition.GroupFigures;
 import io.granary.node.condition.KeyRemover;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
@@ -31,6 +32,7 @@ final class Recompression {
     private static final long SHORTAGE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** The part of its data that a full cache evicts for a dictionary that has to replace a better one. */
     private static final int EVICTED_DIVISOR = 8;
+    private static final int GROUP_DIVISOR = 8;
 
     private final Keyspace keyspace;
     private final Compression compression;
@@ -57,11 +59,17 @@ final class Recompression {
     }
 
     void tick() {
-        compression.reopenedBytesMax(!compression.isOn() || condition.loading() || isShortOfMemory() ? 0
-                : ReopenedBudget.bytes(compression.reopenedBytes(), keyspace.usedMemory(), memory.headroomBytes(), memory.canEvict()));
+        compression.reopenedBytesMax(!compression.isOn() || condition.loading() || isShortOfMemory() ? 0 : reopenedBytesMax());
         if (!scheduled && (compression.isWalking() || compression.openBytes() > 0)) {
             run();
         }
+    }
+
+    /** Open values count in their memory groups, which evict for them. */
+    private long reopenedBytesMax() {
+        long bytes = ReopenedBudget.bytes(compression.reopenedBytes(), keyspace.usedMemory(), memory.headroomBytes(), memory.canEvict());
+        return memory.groups().figures().stream().mapToLong(GroupFigures::limitBytes).filter(limit -> limit > 0)
+                .map(limit -> limit / GROUP_DIVISOR).reduce(bytes, Math::min);
     }
 
     /** Whether the walk waits for memory. From any thread. */

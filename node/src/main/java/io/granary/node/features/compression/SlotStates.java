@@ -10,6 +10,7 @@ import io.granary.node.system.HumanBytes;
 import io.granary.node.zstd.Zstd;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -102,12 +103,18 @@ final class SlotStates {
     /** Why the plain data would not fit into the node or a connected replica, or null. A cache evicts the keys that do not fit. */
     @Nullable String refusalToExpand() {
         long saved = keyspace.compression().savedBytes();
-        boolean isCache = memory.canEvict();
+        // beside protected keys, the node might evict all others and still not fit
+        boolean isCache = memory.canEvict() && evictsAnyKey(memory.policy())
+                && memory.groups().figures().stream().allMatch(group -> evictsAnyKey(group.policy()));
         String own = isCache ? null : refusalToGrow(saved);
         long plainBytes = keyspace.usedMemory() + (isCache ? Math.min(saved, memory.headroomBytes()) : saved);
         return own != null || saved == 0 ? own : services.readers().tooSmallFor(plainBytes).map(replica -> "the data would take "
                 + HumanBytes.of(plainBytes) + ", which the replica " + replica + " cannot hold. Raise its limit, or delete keys")
                 .orElse(null);
+    }
+
+    private static boolean evictsAnyKey(EvictionPolicy policy) {
+        return policy != EvictionPolicy.NOEVICTION && !policy.onlyVolatile();
     }
 
     /** Ends the compression that a replica has chosen for a load. Its primary knows nothing of it. Returns a reason against it, or null. */

@@ -165,16 +165,13 @@ class ValueCompressionTest {
     }
 
     @Simulated
-    void aCacheWhosePermanentKeysDoNotFitKeepsCompressingAndCaching() throws InterruptedException {
+    void aCacheWhosePermanentKeysDoNotFitRefusesAndEvictsNothing() {
         try (TestNode node = TestNode.start("--compression", "yes", "--maxmemory-policy", "volatile-lru");
                 Connection client = node.connect()) {
             fillUp(client);
             client.ask("SET", "page", "x", "EX", "1000");
-            client.configure("compression", "no");
-            eventually(() -> assertThat(client.cli("PROBLEMS")).contains("cannot turn compression off"));
 
-            assertThat(client.cli("SET", "page", "x", "EX", "1000")).isEqualTo("OK");
-            Thread.sleep(3000);
+            assertThat(client.cli("CONFIG", "SET", "compression", "no")).contains("more memory than this node has");
             assertThat(client.ask("GET", "page").text()).isEqualTo("x");
             assertHas(client, SESSIONS, 5 * FEW);
         }
