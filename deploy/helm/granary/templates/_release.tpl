@@ -26,11 +26,19 @@ StatefulSet has left. These two keep the field, but the template never lowers it
 */}}
 {{- define "granary.declaredReplicas" -}}
 {{- $live := include "granary.live" . | fromJson }}
-{{- $second := lookup "v1" "Pod" .Release.Namespace (print (include "granary.name" .) "-1") }}
-{{- $orphans := and (not $live) $second (not (dig "metadata" "deletionTimestamp" "" $second)) }}
+{{- $count := dig "spec" "replicas" 0 $live }}
+{{- if not $live }}
+{{- $ordinal := printf "^%s-[1-9][0-9]*$" (include "granary.name" .) }}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+{{- if and (regexMatch $ordinal .metadata.name) (not .metadata.deletionTimestamp) }}
+{{- $count = max $count (splitList "-" .metadata.name | last | atoi | add1) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $orphans := and (not $live) (gt (int $count) 0) }}
 {{- if not (include "granary.isCluster" .) }}1
 {{- else if or $orphans (and $live (not (dig "metadata" "annotations" "granary.io/scaled-by" "" $live))) }}
-{{- max (dig "spec" "replicas" 0 $live) (include "granary.pods" .) }}
+{{- max $count (include "granary.pods" .) }}
 {{- end }}
 {{- end }}
 

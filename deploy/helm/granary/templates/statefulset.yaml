@@ -68,10 +68,12 @@ spec:
             - $(MACHINE)
             - --cluster-announce-hostname
             - $(POD).{{ $name }}-nodes.$(NAMESPACE).svc
-            - --cluster-announce-ip
+            {{- range list "cluster-announce-ip" "replica-announce-ip" }}
+            {{- if not (hasKey $.Values.directives .) }}
+            - --{{ . }}
             - $(POD_IP)
-            - --replica-announce-ip
-            - $(POD_IP)
+            {{- end }}
+            {{- end }}
             {{- end }}
           env:
             {{- include "granary.accessEnv" . | nindent 12 }}

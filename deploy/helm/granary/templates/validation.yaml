@@ -45,8 +45,9 @@
 {{- end }}
 {{- $compresses := has (toString .Values.directives.compression | lower) (list "yes" "true") }}
 {{- $filesShrink := regexMatch "(?m)^rdbcompression zstd$" (regexFindAll "(?m)^rdbcompression .*$" (include "granary.directives" .) -1 | last | toString) }}
+{{- $filesShrink = and $filesShrink (not (regexMatch "(?mi)^aof-use-rdb-preamble no$" (include "granary.directives" .))) }}
 {{- if and $compresses (not $filesShrink) (include "granary.isCluster" .) (not .Values.storage.size) }}
-{{- fail "Compression without rdbcompression zstd needs storage.size. Plan four times the memory times the ratio." }}
+{{- fail "Compression without rdbcompression zstd or the RDB preamble needs storage.size. Plan four times the memory times the ratio." }}
 {{- end }}
 {{- if and .Values.tls.issuerRef (not .Values.tls.enabled) }}
 {{- fail "tls.issuerRef needs tls.enabled." }}
@@ -57,7 +58,7 @@
 
 {{- $derived := list "(standalone-|sentinel-)?(tls-)?port" "metrics-port" "tls-(cluster|replication)" "dir" "daemonize" "user"
     "requirepass" "(master|primary)auth" "previous-password" "availability-zone" "machine-name"
-    "cluster-(enabled|port|seed-nodes|init-.*|promise|node-timeout|bus-secret|announce-(hostname|ip))" "replica-announce-ip" }}
+    "cluster-(enabled|port|seed-nodes|init-.*|promise|node-timeout|bus-secret|announce-hostname)" }}
 {{- range $directive, $_ := .Values.directives }}
 {{- if regexMatch (printf "^(%s)$" (join "|" $derived)) $directive }}
 {{- fail (printf "Remove directives.%s: the chart derives it from other values." $directive) }}

@@ -123,6 +123,14 @@ class ChartTest {
     void compressionAlsoCompressesFilesAndFullSyncs() throws IOException {
         assertThat(render(SECRET, "--set=directives.compression=yes")).contains("rdbcompression zstd", "repl-compression zstd");
         assertThat(render(SECRET, "--set=directives.compression=yes,image.tag=0.6.0,storage.size=9Gi")).doesNotContain("zstd");
+        assertThat(render(SECRET, "--set=directives.compression=yes,directives.rdbcompression=yes,storage.size=9Gi"))
+                .doesNotContain("zstd");
+    }
+
+    @Test
+    void aDirectiveReplacesTheAnnouncedAddressOfThePod() throws IOException {
+        assertThat(render(SECRET, "--set=directives.replica-announce-ip=127.0.0.9"))
+                .contains("replica-announce-ip 127.0.0.9", "--cluster-announce-ip").doesNotContain("--replica-announce-ip");
     }
 
     @Test
