@@ -52,6 +52,13 @@ public record NodeReport(
         return QUESTIONS + (told == null ? 0 : 1) + (voters == null ? 0 : 1) + (access.password() == null ? 0 : 1);
     }
 
+    /** This report under the address that the node announces, if the node was reached by a name of that address. */
+    NodeReport atAnnouncedAddress() {
+        Address resolved = reachable() && known.size() > 1 ? address.resolved() : address;
+        return hasEntry() && resolved.equals(self().address())
+                ? new NodeReport(resolved, contact, self, known, cluster, info, keys, told, voters) : this;
+    }
+
     static NodeReport of(Address address, Access access) {
         return of(address, access, true);
     }

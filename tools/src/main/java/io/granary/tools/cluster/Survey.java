@@ -62,7 +62,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         List<NodeEntry> others = first.answering().stream().filter(report -> !report.isOutsider()).limit(1)
                 .flatMap(report -> report.known().stream()).filter(entry -> !asked.contains(entry.id()) && !entry.inHandshake()).toList();
         Map<Address, NodeReport> places = new LinkedHashMap<>();
-        first.reports.forEach(report -> places.put(report.address(), report));
+        first.reports.stream().map(NodeReport::atAnnouncedAddress).forEach(report -> places.put(report.address(), report));
         // a node that knows no other may not know its own address either
         Stream<NodeEntry> own = first.answering().stream().filter(report -> report.known().size() > 1).map(NodeReport::self);
         Set<Address> more = Stream.concat(others.stream(), own).map(NodeEntry::address)

@@ -35,7 +35,7 @@ class OperationRatesTest {
             }
 
             for (NodeReport node : Survey.spreadingFrom(List.of(seed), ACCESS).reports()) {
-                assertThat(rates.since(node, 2 * SECOND_NS)).isEqualTo(node.address().equals(seed) ? COMMANDS / 2 : 0);
+                assertThat(rates.since(node, 2 * SECOND_NS)).isEqualTo(node.address().port() == seed.port() ? COMMANDS / 2 : 0);
             }
         }
     }

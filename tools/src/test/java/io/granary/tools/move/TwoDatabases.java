@@ -161,6 +161,7 @@ final class TwoDatabases implements AutoCloseable {
     private String cluster(List<String> words, int database) {
         return switch (words.get(1)) {
             case "INFO" -> bulk("cluster_state:ok\r\ncluster_my_epoch:" + epoch() + "\r\ncluster_current_epoch:2\r\n");
+            case "MYID" -> bulk(id);
             case "NODES" -> bulk(entry(this) + other.entry(this));
             case "COUNTKEYSINSLOT" -> ":" + (isSlot(words) ? keys.get(database).size() : 0) + "\r\n";
             case "GETKEYSINSLOT" -> {
