@@ -20,6 +20,9 @@ public interface WriteQuorum {
         /** Whether only replicas in another availability zone count. */
         boolean countsOtherZones();
 
+        /** Whether a replica that confirms nothing becomes silent: {@code cluster-replica-exclusion}. */
+        boolean excludes();
+
         /** Whether a replica seems to have failed, so that it may be excluded. */
         boolean isSilent(NodeId replica);
 

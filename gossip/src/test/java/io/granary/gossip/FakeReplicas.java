@@ -33,6 +33,11 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     }
 
     @Override
+    public boolean excludes() {
+        return true;
+    }
+
+    @Override
     public boolean isSilent(NodeId replica) {
         return silent.contains(replica);
     }

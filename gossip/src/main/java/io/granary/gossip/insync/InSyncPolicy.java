@@ -101,8 +101,9 @@ final class InSyncPolicy {
         return active && state.copies().get(node) != Intact.YES;
     }
 
+    /** A lag may be the result of this primary's own isolation. So it only decides if no replica ever becomes silent by it. */
     private boolean confirms(NodeId node) {
-        return around.acknowledged(node) > 0 && !recovers(node) && around.isCaughtUp(node);
+        return around.acknowledged(node) > 0 && !recovers(node) && (around.excludes() ? !around.isSilent(node) : around.isCaughtUp(node));
     }
 
     private boolean has(NodeId id, NodeFlag flag) {

@@ -125,6 +125,11 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     }
 
     @Override
+    public boolean excludes() {
+        return silentMs != Long.MAX_VALUE;
+    }
+
+    @Override
     public boolean isSilent(NodeId replica) {
         long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
                 .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);

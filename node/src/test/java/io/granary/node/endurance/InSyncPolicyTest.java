@@ -157,8 +157,9 @@ class InSyncPolicyTest {
     }
 
     @Simulated
-    void aReplicaThatMustNotFailOverStandsInForAHangingOne() throws IOException {
+    void withoutExclusionAReplicaThatMustNotFailOverStandsInForAHangingOne() throws IOException {
         start(DEFAULT_TIMEOUT_MS);
+        assertThat(p1.accepts("CONFIG", "SET", "cluster-replica-exclusion", "no")).isTrue();
         JvmNode eligible = cluster.newReplica("R1b", p1);
         cluster.awaitCountedReplicas();
         assertThat(r1.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
@@ -168,6 +169,22 @@ class InSyncPolicyTest {
         long hungNanos = System.nanoTime();
         assertThat(p1.ask("SET", "{b}", "with R1")).isEqualTo("OK");
         assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - hungNanos)).isLessThan(STALL_MS_MAX);
+    }
+
+    @Simulated
+    void anIsolatedPrimaryKeepsItsEligibleReplica() throws IOException {
+        start(SHORT_TIMEOUT_MS);
+        JvmNode eligible = cluster.newReplica("R1b", p1);
+        cluster.awaitCountedReplicas();
+        assertThat(r1.accepts("CONFIG", "SET", "cluster-replica-no-failover", "yes")).isTrue();
+        writers.trickle();
+        Pause.ms(2000);
+
+        cluster.isolate(p1);
+        Pause.ms(2000);
+        cluster.nodes().stream().filter(node -> node != eligible).forEach(node -> cluster.heal(p1.port(), node.port()));
+        Pause.ms(1500);
+        assertFailover(p1, eligible);
     }
 
     private void assertFailover(JvmNode primary, JvmNode successor) {

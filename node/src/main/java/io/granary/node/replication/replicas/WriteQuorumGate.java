@@ -385,6 +385,11 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     @Override
+    public boolean excludes() {
+        return configuration.flag("cluster-replica-exclusion").value();
+    }
+
+    @Override
     public boolean isSilent(NodeId replica) {
         return confirmations.isSilent(replica);
     }
