@@ -134,8 +134,11 @@ abstract class DatabaseFaultCases {
     @Test
     void connectionsToAHostThatHasVanishedAreReplaced() throws Exception {
         try (TcpProxy proxy = new TcpProxy(server.port()); Backend backend = open(proxy.port())) {
-            loadAtOnce(backend);
-            assertThat(proxy.openConnections()).isGreaterThan(1);
+            // The pool opens a connection only while loads wait, and one connection may serve them all faster than a login.
+            await().atMost(PATIENCE).until(() -> {
+                loadAtOnce(backend);
+                return proxy.openConnections() >= CONNECTIONS / 2;
+            });
             proxy.silenceOpenConnections();
             long begin = System.nanoTime();
             await().atMost(PATIENCE).until(() -> loads(backend));
@@ -145,7 +148,7 @@ abstract class DatabaseFaultCases {
         }
     }
 
-    /** Takes all connections of the pool at the same time. */
+    /** Runs more concurrent loads than the pool may have connections. */
     private static void loadAtOnce(Backend backend) throws InterruptedException {
         CountDownLatch done = new CountDownLatch(10 * CONNECTIONS);
         for (int i = 0; i < 10 * CONNECTIONS; i++) {
