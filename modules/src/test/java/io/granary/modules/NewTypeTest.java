@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Adds a type of values as CONTRIBUTING.md describes it. The constant in {@link ValueType} exists only in a copy of this enum. */
+/** Adds a type as docs/internals/extending.md describes it. The constant in {@link ValueType} exists only in a copy of this enum. */
 @Tag("system")
 class NewTypeTest {
 

@@ -1,2 +1,2 @@
-/** What the tests of a node share: nodes in this JVM, other servers, and readers of replies. CONTRIBUTING.md says which to use. */
+/** What the tests of a node share: nodes in this JVM, other servers, and readers of replies. See docs/internals/testing.md. */
 package io.granary.node.kit;

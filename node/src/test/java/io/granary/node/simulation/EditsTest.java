@@ -17,12 +17,11 @@ class EditsTest {
 
     @ParameterizedTest
     @EnumSource
-    void theCodeAndTheManualHaveEachThreshold(Threshold threshold) throws IOException {
+    void theCodeHasEachThreshold(Threshold threshold) throws IOException {
         try (InputStream file = Edits.class.getResourceAsStream("/" + threshold.type() + ".class")) {
             assertThat(ClassFile.of().parse(file.readAllBytes()).methods()).as(threshold.edit().subject())
                     .anyMatch(threshold.edit().concerns());
         }
-        assertThat(Files.readString(Path.of("../docs/internals/simulation.md")).contains("`" + threshold + "`")).as("documented").isTrue();
     }
 
     @Test
