@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.HistoryIds;
@@ -61,7 +62,7 @@ record Copies(
 
     /** Connects the copies with the parts that react when the data, the role or the disk change. */
     private void connect(Foundation base, Clients clients, Peers peers) {
-        persistence.saves().onRefusal(base.condition()::unsaved);
+        persistence.saves().onRefusal(on -> base.condition().restrictions().set(Restriction.SAVE_FAILED, on));
         replication.nodeId(() -> base.clustered() ? peers.cluster().view().myself().id().hex() : "");
         appendOnlyFile.onSynced(() -> {
             replicas.acknowledgements().acknowledged();

@@ -8,6 +8,7 @@ import io.granary.node.cluster.ClusterReplication;
 import io.granary.node.cluster.SlotStatsCommand;
 import io.granary.node.condition.CallSettingsSource;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.dispatch.BackgroundCommands;
@@ -326,7 +327,7 @@ public final class Node implements Server {
         for (NodeFeature feature : features) {
             feature.beforeLoad();
         }
-        condition.loading(files.delayClients() || peers.agreement().isCatchingUp());
+        condition.restrictions().set(Restriction.LOADING, files.delayClients() || peers.agreement().isCatchingUp());
         base.tls().start();
         followAsConfigured();
         cluster.start(clusterReplication);
@@ -349,7 +350,7 @@ public final class Node implements Server {
         cluster.claimSlotsOfKeys(copies.persistence().loading()::keepFile);
         peers.agreement().catchUp();
         features.forEach(NodeFeature::afterLoad);
-        condition.loading(false);
+        condition.restrictions().set(Restriction.LOADING, false);
         tasks.start();
         copies.replication().start();
         peers.agreement().promise().watch(() -> copies.replication().state().connected());

@@ -2,6 +2,7 @@ package io.granary.node.aof;
 
 import io.granary.node.changes.Propagation;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.StreamFollower;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
@@ -40,11 +41,11 @@ public final class AofReload {
         keyspace.lockAll();
         try {
             propagation.silent(true);
-            condition.loading(true);
+            condition.restrictions().set(Restriction.LOADING, true);
             try {
                 file.reload(client);
             } finally {
-                condition.loading(false);
+                condition.restrictions().set(Restriction.LOADING, false);
                 propagation.silent(false);
             }
         } finally {

@@ -254,11 +254,6 @@ public final class ReplyGate {
         wake();
     }
 
-    /** Whether the required replicas cannot be reached. */
-    public boolean lacksReplicas() {
-        return lacksReplicas;
-    }
-
     /** Sets whether the required replicas cannot be reached. Replies that wait for them then become an error. */
     public void lacksReplicas(boolean on) {
         lacksReplicas = on;

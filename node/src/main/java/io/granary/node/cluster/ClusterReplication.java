@@ -10,6 +10,7 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.condition.PauseBarrier;
+import io.granary.node.condition.Restriction;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.Replication;
@@ -142,7 +143,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     @Override
     public void promote(long epoch, Runnable done) {
-        condition.delays().promoting(true);
+        condition.restrictions().set(Restriction.PROMOTION, true);
         roles.execute(() -> {
             obsolete.confirmed();
             replicas.expectAfterPromotion();
@@ -176,13 +177,13 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     public void replaced() {
         if (successorLetsWait) {
             successorLetsWait = false;
-            condition.delays().tryAgain();
+            condition.restrictions().wakeIf(_ -> true);
         }
     }
 
     @Override
     public void promoted() {
-        condition.delays().promoting(false);
+        condition.restrictions().set(Restriction.PROMOTION, false);
         updateQuorum();
     }
 

@@ -3,6 +3,7 @@ package io.granary.node.cluster;
 import io.granary.node.aof.AofFigures;
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
@@ -51,7 +52,8 @@ public final class FileProblems implements ProblemSource {
         }
         SaveState saves = persistence.saves().state();
         if (saves.failing()) {
-            failed(report, ProblemCode.SAVE_FAILED, condition.unsaved(), "could not save its data (" + saves.failure() + ")");
+            failed(report, ProblemCode.SAVE_FAILED, condition.restrictions().isActive(Restriction.SAVE_FAILED),
+                    "could not save its data (" + saves.failure() + ")");
         }
         AofFigures aof = appendOnlyFile.figures();
         if (!aof.writeFailure().isEmpty()) {

@@ -57,7 +57,7 @@ public final class BusyScripts {
         List<BusyScript> more = new ArrayList<>(scripts);
         more.add(script);
         scripts = List.copyOf(more);
-        condition.scriptsBusy(true);
+        condition.restrictions().set(Restriction.BUSY_SCRIPT, true);
     }
 
     /** The script has ended and released its locks. */
@@ -65,7 +65,7 @@ public final class BusyScripts {
         List<Runnable> due;
         synchronized (this) {
             scripts = scripts.stream().filter(each -> each != script).toList();
-            condition.scriptsBusy(!scripts.isEmpty());
+            condition.restrictions().set(Restriction.BUSY_SCRIPT, !scripts.isEmpty());
             due = List.copyOf(postponed);
             postponed.clear();
         }

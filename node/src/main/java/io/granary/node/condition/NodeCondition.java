@@ -1,17 +1,14 @@
 package io.granary.node.condition;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.process.MemoryBudget;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of this node as far as it delays or refuses commands: its role, its memory limit, and whether its data are loaded, up to date
- * and saved. Commands read all reasons as one flag, because they rarely change. {@link ClientDelays} has the clients that wait.
- */
+/** The state of this node as far as commands depend on it: its role, its memory limit, its data, and its {@link Restrictions}. */
 public final class NodeCondition {
 
     /** Stands for the server of commands that change no keys. */
@@ -19,44 +16,32 @@ public final class NodeCondition {
 
     private static final long WRITES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
-    private final ClientDelays delays = new ClientDelays(this::delaysChanged);
+    private final Restrictions restrictions = new Restrictions();
+    private final ClientDelays delays = new ClientDelays(restrictions);
     private final KeyMoves keyMoves = new KeyMoves();
-    private volatile boolean quiet = true;
     private volatile boolean expiresActively = true;
-    private volatile boolean halted;
     private volatile boolean memoryLimited;
-    private volatile boolean loading;
-    private volatile boolean loadingBeside;
-    private volatile boolean arriving;
     private volatile BooleanSupplier rehearsing = () -> false;
     private volatile boolean importing;
-    private volatile boolean emptied;
-    private volatile boolean unsaved;
     private volatile @Nullable CommandException unwritten;
     private volatile long diskStallMs;
     private volatile boolean replica;
     private volatile int dataEra;
-    private volatile boolean stale;
-    private volatile boolean lacksReplicas;
-    private volatile boolean scriptsBusy;
     private volatile boolean scriptsCallAll;
-    private volatile boolean readOnly;
     private volatile boolean writeQuorum;
     private volatile boolean linearizable;
-    private volatile long barredFlags = WRITES;
+    private volatile long restrictedFlags = WRITES;
     private volatile @Nullable FollowedServer followed;
     private volatile boolean paired;
-    /**
-     * Whether there is a pause, a held slot, a read-only role or a server that is followed. Each command that writes reads this while it
-     * holds its lock.
-     */
-    private volatile boolean bars;
-    @GuardedBy("this")
-    private Runnable listener = () -> { };
+    private volatile Runnable listener = () -> { };
     private volatile @Nullable ClientRules rules;
     private volatile MemoryBudget budget = MemoryBudget.unlimited();
 
-    /** The clients that wait for the end of a pause, for held slots, or for the promotion of this node. */
+    public Restrictions restrictions() {
+        return restrictions;
+    }
+
+    /** The pauses and the held slots. */
     public ClientDelays delays() {
         return delays;
     }
@@ -70,28 +55,14 @@ public final class NodeCondition {
         return writeQuorum && keyMoves.isInterrupted(migratingSlot);
     }
 
-    private synchronized void delaysChanged() {
-        refresh();
-        listener.run();
-    }
-
-    /** Whether there is no node-wide reason to delay or refuse a command, apart from the memory limit. */
-    public boolean quiet() {
-        return quiet;
-    }
-
-    /**
-     * Stops all commands for good, because the data may be wrong. The caller may hold locks of slots, so this method takes no
-     * lock.
-     */
+    /** Stops all commands for good, because the data may be wrong. The caller may hold locks of slots. */
     public void halt() {
-        halted = true;
-        quiet = false;
+        restrictions.set(Restriction.HALTED, true);
     }
 
     /** Whether no command runs any more. */
     public boolean halted() {
-        return halted;
+        return restrictions.isActive(Restriction.HALTED);
     }
 
     /** Whether there is a memory limit, which commands that may add data have to check. */
@@ -105,22 +76,7 @@ public final class NodeCondition {
 
     /** Whether the node is loading its data from a file or a snapshot, and has no other data to serve. */
     public boolean loading() {
-        return loading;
-    }
-
-    public synchronized void loading(boolean on) {
-        loading = on;
-        refresh();
-    }
-
-    /** Whether the node is loading new data while it still serves the old data. Some commands have to wait then. */
-    public boolean loadingBeside() {
-        return loadingBeside;
-    }
-
-    public synchronized void loadingBeside(boolean on) {
-        loadingBeside = on;
-        refresh();
+        return restrictions.isActive(Restriction.LOADING);
     }
 
     /** Whether the rehearsal has not ended. The node serves clients, but planned changes should not bring it more. */
@@ -134,51 +90,28 @@ public final class NodeCondition {
 
     /** Whether this node has just joined its cluster, and does not know the users, functions and settings there yet. */
     public boolean arriving() {
-        return arriving;
-    }
-
-    public synchronized void arriving(boolean on) {
-        arriving = on;
-        refresh();
+        return restrictions.isActive(Restriction.JOINING);
     }
 
     /** Whether the node is loading data that will replace its current data. */
     public boolean awaitsData() {
-        return loading || loadingBeside;
+        return loading() || restrictions.isActive(Restriction.ASYNC_LOADING);
     }
 
     /** Whether this replica has deleted its data to make room for the data of its primary, which has not arrived yet. */
     public boolean emptied() {
-        return emptied;
-    }
-
-    public synchronized void emptied(boolean on) {
-        emptied = on;
-        refresh();
+        return restrictions.isActive(Restriction.EMPTIED);
     }
 
     /** Ends the loading: the new data is in place. The locks of all slots are held. */
     public synchronized void filled() {
-        loading = false;
-        loadingBeside = false;
-        emptied = false;
         dataEra++;
-        refresh();
+        restrictions.set(Map.of(Restriction.LOADING, false, Restriction.ASYNC_LOADING, false, Restriction.EMPTIED, false));
     }
 
     /** Counts how often the data has been replaced or the role has changed. */
     public int dataEra() {
         return dataEra;
-    }
-
-    /** Sets whether clients may not write because the last snapshot has failed. */
-    public synchronized void unsaved(boolean on) {
-        unsaved = on;
-        refresh();
-    }
-
-    public boolean unsaved() {
-        return unsaved;
     }
 
     /** Whether the node searches for expired keys: DEBUG SET-ACTIVE-EXPIRE. */
@@ -197,7 +130,7 @@ public final class NodeCondition {
      */
     public synchronized void unwritten(@Nullable String reason) {
         unwritten = reason == null ? null : Errors.unwritten(reason);
-        refresh();
+        restrictions.set(Restriction.AOF_FAILED, reason != null);
     }
 
     /** Sets the budget, before the parts of the node are made. */
@@ -211,9 +144,9 @@ public final class NodeCondition {
     }
 
     /** Sets the rules of a test, before the node starts. */
-    public synchronized void rules(@Nullable ClientRules ofTest) {
+    public void rules(@Nullable ClientRules ofTest) {
         rules = ofTest;
-        refresh();
+        restrictions.set(Restriction.TEST_RULES, ofTest != null);
     }
 
     /** The rules of a test for the commands of clients; null on a server. */
@@ -221,56 +154,55 @@ public final class NodeCondition {
         return rules;
     }
 
-    @GuardedBy("this")
-    private void refresh() {
-        bars = readOnly || paused() || delays.holdsAny() || followed != null;
-        // Each reason to refuse or delay a command must be here: on a quiet node, Admission does not ask for them.
-        quiet = rules == null && !halted && !scriptsBusy && !paused() && !stale && !lacksReplicas && !delays.promoting()
-                && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied
-                && !delays.waitsForReplicas();
-        if (halted) {
-            // Another thread may have called {@code halt()} meanwhile.
-            quiet = false;
-        }
-    }
-
-    /** Adds a listener that is called when a pause or a hold begins or ends, or this node's role changes. */
-    synchronized void onChange(Runnable told) {
-        listener = told;
+    /** Sets the listener that is called when a restriction, the role or {@code import-mode} changes. */
+    void onChange(Runnable changed) {
+        listener = changed;
+        restrictions.onChange(changed);
     }
 
     // ---- why clients may not write ----
 
-    /** The error for commands that write, and for PING, while changes cannot be saved; null while they can. */
-    public @Nullable CommandException refusalByDisk() {
-        return unsaved ? Errors.UNSAVED : unwritten;
+    /**
+     * The error of a restriction; null if it is not active, or if another state overrides it.
+     *
+     * @param server the standalone server that the client uses; -1 for the node or its cluster, {@link #NO_KEYS} for functions
+     */
+    public @Nullable CommandException refusal(Restriction row, int server) {
+        FollowedServer source = followed;
+        return !restrictions.isActive(row) ? null : switch (row) {
+            case AOF_FAILED -> unwritten;
+            case NO_QUORUM, FEW_REPLICAS -> lacksReplicas() && !diskFails() ? row.error() : null;
+            case FOLLOWING -> source != null && source.covers(server) ? source.refusal() : null;
+            case EMPTIED, ASYNC_LOADING -> loading() ? null : row.error();
+            default -> row.error();
+        };
+    }
+
+    private boolean diskFails() {
+        return restrictions.isActive(Restriction.SAVE_FAILED) || restrictions.isActive(Restriction.AOF_FAILED);
     }
 
     /** The longest recent wait for a stalled disk; 0 if there was none, and {@link Long#MAX_VALUE} while changes cannot be saved. */
     public long diskStallMs() {
-        return refusalByDisk() == null ? diskStallMs : Long.MAX_VALUE;
+        return diskFails() ? Long.MAX_VALUE : diskStallMs;
     }
 
     public void diskStallMs(long ms) {
         diskStallMs = ms;
     }
 
-    /**
-     * The error for commands that write; null if the state of this node allows them. This is the only list of these reasons. It
-     * has the order of Redis, because a client sees the first reason. A new reason must also end {@link #quiet}. The memory limit
-     * is a further reason, see {@link MemoryGuard}.
-     *
-     * @param server the standalone server that the client uses; -1 for the node or its cluster, {@link #NO_KEYS} for functions
-     */
+    /** The first {@link #refusal} that affects only writes; null if there is none. Scripts ask this before they write. */
     public @Nullable CommandException refusalOfWrites(int server) {
-        CommandException byDisk = refusalByDisk();
-        if (byDisk != null) {
-            return byDisk;
+        if (restrictions.allowFastPath()) {
+            return refusalByRole(server);
         }
-        if (lacksReplicas()) {
-            return Errors.NO_REPLICAS;
+        for (Restriction row : Restriction.TABLE) {
+            CommandException refusal = row.scope().isForWrites() ? refusal(row, server) : null;
+            if (refusal != null) {
+                return refusal;
+            }
         }
-        return refusalByRole(server);
+        return null;
     }
 
     /**
@@ -278,14 +210,12 @@ public final class NodeCondition {
      * stays valid while the caller holds the lock of a slot.
      */
     public @Nullable CommandException refusalByRole(int server) {
-        FollowedServer source = followed;
-        return readOnly ? Errors.READ_ONLY : source != null && source.covers(server) ? source.refusal() : null;
+        return readOnly() ? Errors.READ_ONLY : refusal(Restriction.FOLLOWING, server);
     }
 
     /** Why clients may not change what comes from the active site of a pair; null if they may. */
     public @Nullable CommandException refusalBySite() {
-        FollowedServer source = followed;
-        return source != null && source.covers(NO_KEYS) ? source.refusal() : null;
+        return refusal(Restriction.FOLLOWING, NO_KEYS);
     }
 
     /** The host of the other site while this site of a pair is not active; else null. */
@@ -311,8 +241,7 @@ public final class NodeCondition {
     /** Sets the server outside whose data this node has a copy of; null for none. The locks of all slots are held. */
     public synchronized void followed(@Nullable FollowedServer source) {
         followed = source;
-        refresh();
-        listener.run();
+        restrictions.set(Restriction.FOLLOWING, source != null);
     }
 
     /**
@@ -320,7 +249,7 @@ public final class NodeCondition {
      * would not wait for a pause or a hold.
      */
     public boolean servesBlocked() {
-        return !bars || replica || (followed != null && !readOnly && !paused() && !delays.holdsAny());
+        return replica || (!readOnly() && !paused() && !restrictions.isActive(Restriction.HELD_SLOTS));
     }
 
     // ---- the role ----
@@ -339,40 +268,22 @@ public final class NodeCondition {
             listener.run();
         }
         // a pause may last, but another node serves the waiting clients now
-        delays.tryAgain();
+        restrictions.wakeIf(_ -> true);
     }
 
-    /**
-     * Sets whether clients may not write here, as on a read-only replica. It changes with the role, while the locks of all
-     * slots are held. So the answer of {@link #readOnly()} stays valid while the caller holds the lock of a slot.
-     */
-    public synchronized void readOnly(boolean on) {
-        readOnly = on;
-        refresh();
-    }
-
+    /** Whether this node is a read-only replica. The answer stays valid while the caller holds the lock of a slot. */
     public boolean readOnly() {
-        return readOnly;
-    }
-
-    /** Whether writes need further checks. */
-    public boolean bars() {
-        return bars;
+        return restrictions.isActive(Restriction.READ_ONLY);
     }
 
     /** Whether commands on data are refused because the link to the primary is down and the data is stale or missing. */
     public boolean stale() {
-        return stale || (emptied && !loading);
-    }
-
-    public synchronized void stale(boolean on) {
-        stale = on;
-        refresh();
+        return restrictions.isActive(Restriction.STALE) || (emptied() && !loading());
     }
 
     /** Whether a script is busy. The node evicts and expires no keys until the script ends. */
     public boolean scriptsBusy() {
-        return scriptsBusy;
+        return restrictions.isActive(Restriction.BUSY_SCRIPT);
     }
 
     /** Whether scripts may call commands that are forbidden in scripts: DEBUG SET-DISABLE-DENY-SCRIPTS. */
@@ -384,20 +295,11 @@ public final class NodeCondition {
         scriptsCallAll = on;
     }
 
-    public synchronized void scriptsBusy(boolean on) {
-        scriptsBusy = on;
-        refresh();
-    }
-
     /** Whether clients may not write because too few replicas are in sync: {@code min-replicas-to-write}. */
     public boolean lacksReplicas() {
         // A successor disconnects before this node hears of its promotion. The pause ends after the change of the role, so it comes first.
-        return lacksReplicas && !delays.paused(ClientDelays.PausePurpose.FAILOVER) && !replica;
-    }
-
-    public synchronized void lacksReplicas(boolean on) {
-        lacksReplicas = on;
-        refresh();
+        return (restrictions.isActive(Restriction.FEW_REPLICAS) || restrictions.isActive(Restriction.NO_QUORUM))
+                && !restrictions.isActive(Restriction.FAILOVER) && !replica;
     }
 
     // ---- what replies promise ----
@@ -405,7 +307,7 @@ public final class NodeCondition {
     /** Sets whether the node has {@code cluster-write-quorum}, and {@code cluster-linearizable-reads} in addition. */
     public void promises(boolean quorum, boolean linearizableReads) {
         writeQuorum = quorum;
-        barredFlags = linearizableReads ? WRITES | CommandFlag.READONLY.bit() : WRITES;
+        restrictedFlags = linearizableReads ? WRITES | CommandFlag.READONLY.bit() : WRITES;
         linearizable = linearizableReads;
     }
 
@@ -417,14 +319,14 @@ public final class NodeCondition {
         return linearizable;
     }
 
-    /** The flags of the commands to which {@link #bars} applies. */
-    public long barredFlags() {
-        return barredFlags;
+    /** The flags of the commands to which {@link Restrictions#applyUnderLock} applies. */
+    public long restrictedFlags() {
+        return restrictedFlags;
     }
 
     /** Whether linearizable reads of all slots wait, because this primary hands over to a replica, which may already accept writes. */
     public boolean handsOver() {
-        return paused() && !replica && delays.paused(ClientDelays.PausePurpose.FAILOVER);
+        return !replica && restrictions.isActive(Restriction.FAILOVER);
     }
 
     // ---- changes that the node makes by itself ----
@@ -444,7 +346,7 @@ public final class NodeCondition {
      * replicas get the write, and would find them.
      */
     public boolean writesRemoveExpired() {
-        return !paused() && !replica && !loading;
+        return !paused() && !replica && !loading();
     }
 
     /** {@code import-mode}: whether no key expires or is evicted, because data are copied from another server. */
@@ -459,7 +361,7 @@ public final class NodeCondition {
 
     /** Whether writes are paused. The node then makes no changes by itself either. */
     public boolean paused() {
-        return delays.paused();
+        return restrictions.isActive(Restriction.WRITE_PAUSE);
     }
 
     /** Whether writes to a slot wait. For a negative slot: whether commands that change all slots wait. */

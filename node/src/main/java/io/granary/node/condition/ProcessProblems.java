@@ -142,11 +142,12 @@ public final class ProcessProblems implements ProblemSource {
 
     private void pauses(ProblemReport report) {
         ClientDelays delays = condition.delays();
-        Effect effect = delays.pausesAll() || (condition.linearizable() && condition.handsOver()) ? Effect.NO_SERVICE : Effect.NO_WRITES;
+        boolean all = condition.restrictions().isActive(Restriction.FULL_PAUSE);
+        Effect effect = all || (condition.linearizable() && condition.handsOver()) ? Effect.NO_SERVICE : Effect.NO_WRITES;
         String delayed = effect == Effect.NO_SERVICE ? "delays all commands" : "delays writes";
         if (delays.paused(PausePurpose.OPERATOR)) {
             report.addForOwnSlots(Problem.of(ProblemCode.PAUSED, effect, delayed + ", because a client has sent CLIENT PAUSE")
-                    .fact("all-commands", delays.pausesAll() ? 1 : 0));
+                    .fact("all-commands", all ? 1 : 0));
         }
         if (delays.paused(PausePurpose.SHUTDOWN)) {
             report.addForOwnSlots(Problem.of(ProblemCode.SHUTTING_DOWN, effect,

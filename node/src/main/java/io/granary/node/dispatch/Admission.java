@@ -5,9 +5,10 @@ import io.granary.gossip.NodeView;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.WriteLease;
-import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.ClientRules;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
+import io.granary.node.condition.Restrictions;
 import io.granary.node.routing.KeyCensus;
 import io.granary.node.routing.Route;
 import io.granary.node.routing.Router;
@@ -28,12 +29,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks between a request and its command, one method for each. They run in the order of Redis's processCommand, because a
- * client sees the first reason for which its request is refused. Nearly all requests need only {@link #isClear}.
+ * Decides whether a request runs, waits or is refused, by the {@link Restriction} table. Nearly all requests need only {@link #isClear}.
  */
 final class Admission {
-
-    private static final Set<String> CHOOSING_PRIMARY = Set.of("replicaof", "slaveof", "cluster|replicate");
 
     /** The commands that change the role of a node, or end or pause it. */
     private static final Set<String> FOR_NODE = Set.of(
@@ -57,16 +55,12 @@ final class Admission {
 
     private static final long FOR_DATA = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit();
 
-    /** The error for a replica that reads or writes data. A replica gets no reply, and no other node would learn of its change. */
-    private static final CommandException REPLICA = Errors.err("Replica can't interact with the keyspace");
-
-    /** After this time, a write tries again to remove keys of busy slots. */
-    private static final long STALL_NANOS = 5_000_000;
-    /** After this time, a write at the standalone port checks again whether the write quorum is back. */
-    private static final long QUORUM_POLL_NANOS = 50_000_000;
+    /** The pause between two eviction steps of a write that waits for memory. */
+    private static final long EVICTION_PAUSE_NANOS = 5_000_000;
 
     private final DispatchServices services;
     private final NodeCondition condition;
+    private final Restrictions restrictions;
     private final Permissions permissions;
     private final LoopMemory memory;
     private @Nullable CommandException outOfMemory;
@@ -74,6 +68,7 @@ final class Admission {
     Admission(DispatchServices services, RandomGenerator random) {
         this.services = services;
         this.condition = services.condition();
+        this.restrictions = condition.restrictions();
         this.memory = new LoopMemory(services, random);
         this.permissions = services.newPermissions();
     }
@@ -138,7 +133,7 @@ final class Admission {
      * @param leased whether the lease held when the requests arrived
      */
     boolean isClear(ClientSession session, Unit unit, boolean leased) {
-        if (!condition.quiet() || unit.isUnknown()) {
+        if (!restrictions.allowFastPath() || unit.isUnknown()) {
             return false;
         }
         Command<NodeCall> command = unit.command();
@@ -150,7 +145,7 @@ final class Admission {
 
     /** The first test is the only one for a read that is not linearizable. */
     private boolean awaitsLease(long flags) {
-        return (flags & condition.barredFlags()) != 0 && (needsLease(flags, condition.replica()) || readsWithLease(flags));
+        return (flags & condition.restrictedFlags()) != 0 && (needsLease(flags, condition.replica()) || readsWithLease(flags));
     }
 
     private boolean hasRoom(ClientSession session, Unit unit) {
@@ -161,7 +156,7 @@ final class Admission {
     /** As {@link #isClear}, for any client. It also checks the slot and the role, because a transaction is refused before it runs. */
     boolean isClearForAny(ClientSession session, Unit unit, boolean leased) {
         return session.unrestricted() && isClear(session, unit, leased) && !unit.has(CommandFlag.NO_MULTI)
-                && !(condition.bars() && unit.has(CommandFlag.WRITE))
+                && !(restrictions.applyUnderLock() && unit.has(CommandFlag.WRITE))
                 && (!services.keyspace().clustered() || isClearlyHere(session, unit, services.view()));
     }
 
@@ -176,135 +171,123 @@ final class Admission {
         return session.transaction().open() && !runsInsideMulti(command) ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
     }
 
-    /** Makes all checks. No lock is held. */
+    /** Checks all rows of the table. No lock is held. */
     Verdict decide(ClientSession session, Unit unit) {
-        if (condition.halted()) {
-            session.suspension().suspend();
-            return Verdict.Wait.FOR_RESUME;
+        for (Restriction row : Restriction.TABLE) {
+            boolean applies = restrictions.isActive(row) && row.scope().includes(session, unit.command(), unit.flags(), unit.commonFlags());
+            Verdict verdict = !applies ? null : switch (row.action(session.standalone())) {
+                case REFUSE, MOVE -> refuse(condition.refusal(row, serverOf(session, unit.command())), false);
+                case WAIT, YIELD -> await(row, session);
+                case CHECK -> check(row, session, unit);
+            };
+            if (verdict != null) {
+                return verdict;
+            }
         }
-        CommandException reason = misshapen(unit);
+        return accept(session, unit.command());
+    }
+
+    /** Returns null if the row lets the request pass. So do the methods for the rows. */
+    private @Nullable Verdict check(Restriction row, ClientSession session, Unit unit) {
+        return switch (row) {
+            case INVALID_REQUEST -> validate(session, unit);
+            case BUSY_SCRIPT -> refuse(busy(session, unit), false);
+            // Both nodes would redirect the client to each other, and some clients give up after five redirects.
+            case PROMOTION -> isOfMyPrimary(session, unit) && redirect(session, unit) != null ? await(row, session) : null;
+            case FAILOVER -> !services.keyspace().clustered() && redirect(session, unit) != null ? await(row, session) : null;
+            case ROUTING -> refuse(redirect(session, unit), true);
+            case MEMORY -> checkMemory(session, unit);
+            case SUBSCRIBED -> refuse(notForSubscriber(session, unit.command()), false);
+            case NO_LEASE -> checkLease(session, unit);
+            case TEST_RULES -> checkRules(session, unit.command());
+            case RATE_LIMIT -> delay(session, session.awaitsTurnNanos(services.clock().nanos()));
+            case HELD_SLOTS -> null;
+            default -> throw new IllegalStateException("no check for " + row);
+        };
+    }
+
+    private static @Nullable Verdict refuse(@Nullable CommandException reason, boolean redirected) {
+        return reason == null ? null : new Verdict.Refuse(reason, redirected);
+    }
+
+    private @Nullable Verdict await(Restriction row, ClientSession session) {
+        return restrictions.suspend(session, row) ? Verdict.Wait.FOR_RESUME : null;
+    }
+
+    private static @Nullable Verdict delay(ClientSession session, long nanos) {
+        if (nanos <= 0) {
+            return null;
+        }
+        session.suspension().suspend();
+        session.channel().eventLoop().schedule(() -> session.suspension().wake(), nanos, TimeUnit.NANOSECONDS);
+        return Verdict.Wait.FOR_RESUME;
+    }
+
+    private @Nullable Verdict validate(ClientSession session, Unit unit) {
         Command<NodeCall> command = unit.command();
-        if (reason == null) {
-            reason = disabled(session, command);
-        }
-        if (reason == null) {
-            reason = unauthenticated(session, command);
-        }
-        if (reason == null) {
-            reason = notInTransaction(session, command);
-        }
-        if (reason == null) {
-            reason = permissions.refusal(session, command, unit.request());
-        }
-        if (reason == null) {
-            reason = reserved(session, command);
-        }
+        CommandException reason = malformed(unit);
+        reason = reason != null ? reason : disabled(session, command);
+        reason = reason != null ? reason : unauthenticated(session, command);
+        reason = reason != null ? reason : notInTransaction(session, command);
+        reason = reason != null ? reason : permissions.refusal(session, command, unit.request());
+        reason = reason != null ? reason : reserved(session, command);
         if (reason != null) {
             return new Verdict.Refuse(reason, false);
         }
-        if (command.name().equals("PROBLEMS") && !session.transaction().open() && (!session.subscribed() || session.resp3())) {
-            // it explains pauses, evictions and all that follows here, so it waits for none of them
-            return Verdict.Run.NOW;
-        }
-        CommandException busy = command.is(CommandFlag.ALLOW_BUSY) ? null : services.busyScripts().refusal(
+        // PROBLEMS explains the later rows, so none of them applies to it
+        boolean exempt = command.name().equals("PROBLEMS") && !session.transaction().open() && (!session.subscribed() || session.resp3());
+        return exempt ? Verdict.Run.NOW : null;
+    }
+
+    private @Nullable CommandException busy(ClientSession session, Unit unit) {
+        return unit.command().is(CommandFlag.ALLOW_BUSY) ? null : services.busyScripts().refusal(
                 session.standalone() ? services.keyspace().numbers().homeSlot(session.database()) : unit.slot());
-        if (busy != null) {
-            return new Verdict.Refuse(busy, false);
+    }
+
+    private @Nullable Verdict checkMemory(ClientSession session, Unit unit) {
+        // Nothing may be evicted during a pause, and no key of a slot that is arriving. Such a write is checked after its wait.
+        boolean evicts = (unit.flags() & WrittenGroups.MAY_ADD) != 0 && !condition.paused()
+                && !(unit.slot() >= 0 && condition.holds(unit.slot()));
+        outOfMemory = evicts ? memory.refusal(session, unit) : null;
+        if (evicts && memory.isStalled()) {
+            return delay(session, EVICTION_PAUSE_NANOS);
         }
-        CommandException redirect = servedElsewhere(session, unit);
-        if (redirect != null && (awaitsPrimary(session) || awaitsPromotion(session, unit))) {
-            return Verdict.Wait.FOR_RESUME;
+        if (outOfMemory == null || !unit.has(CommandFlag.DENYOOM)) {
+            return null;
         }
-        // a promotion may have ended after the first look at the view, and the former primary redirects clients here
-        redirect = redirect == null ? null : servedElsewhere(session, unit);
-        if (redirect != null) {
-            return new Verdict.Refuse(redirect, true);
+        services.memory().groups().countRefused(outOfMemory);
+        return new Verdict.Refuse(outOfMemory, false);
+    }
+
+    private static @Nullable CommandException notForSubscriber(ClientSession session, Command<NodeCall> command) {
+        return !session.subscribed() || session.resp3() || FOR_SUBSCRIBERS.contains(command.name()) ? null
+                : Errors.err("Can't execute '" + command.fullName() + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT"
+                        + " / RESET are allowed in this context");
+    }
+
+    private @Nullable Verdict checkLease(ClientSession session, Unit unit) {
+        WriteLease lease = services.lease();
+        boolean writes = needsLease(unit.flags(), condition.replica());
+        if (!(writes || readsWithLease(unit.flags())) || lease.holds(services.clock().nanos())) {
+            return null;
         }
-        boolean needsRoom = (unit.flags() & WrittenGroups.MAY_ADD) != 0 && !waitsForMemory(unit);
-        outOfMemory = needsRoom ? memory.refusal(session, unit) : null;
-        if (needsRoom && memory.isStalled()) {
-            suspend(session, STALL_NANOS);
-            return Verdict.Wait.FOR_RESUME;
+        if (lease.abandoned()) {
+            return needsNoLease(unit.command().flagBits()) ? null : new Verdict.Refuse(WriteLease.REFUSAL, true);
         }
-        if (outOfMemory != null && unit.has(CommandFlag.DENYOOM)) {
-            services.memory().groups().countRefused(outOfMemory);
-            return new Verdict.Refuse(outOfMemory, false);
-        }
-        long flags = unit.flags();
-        boolean lackedQuorum = services.gate().lacksReplicas();
-        CommandException unready = unready(session, unit);
-        if (session.standalone() && (lackedQuorum || services.gate().lacksReplicas()) && needsLease(flags, condition.replica())) {
-            // An error would end a worker of Celery. The quorum may come or go between the checks, so the gate is asked twice.
-            suspend(session, QUORUM_POLL_NANOS);
-            return Verdict.Wait.FOR_RESUME;
-        }
-        if (unready != null) {
-            return new Verdict.Refuse(unready, false);
-        }
-        if (session.follower() != null && (flags & (FOR_DATA | WRITES)) != 0) {
-            return new Verdict.Refuse(REPLICA, false);
-        }
-        // an operator has to log in before PROBLEMS can tell of the pause
-        if (!command.name().equals("AUTH") && condition.delays().suspends(session, (flags & WRITES) != 0)) {
-            return Verdict.Wait.FOR_RESUME;
-        }
-        boolean writes = needsLease(flags, condition.replica());
-        if ((writes || readsWithLease(flags)) && !services.lease().holds(services.clock().nanos())) {
-            if (services.lease().abandoned()) {
-                if (!needsNoLease(command.flagBits())) {
-                    return new Verdict.Refuse(WriteLease.REFUSAL, true);
-                }
-            } else if (writes ? services.lease().suspends(session) : services.lease().suspendsRead(session)) {
-                return Verdict.Wait.FOR_RESUME;
-            }
-        }
+        return (writes ? lease.suspends(session) : lease.suspendsRead(session)) ? Verdict.Wait.FOR_RESUME : null;
+    }
+
+    private @Nullable Verdict checkRules(ClientSession session, Command<NodeCall> command) {
         ClientRules rules = condition.rules();
-        Verdict ofTest = rules == null ? null : follow(rules.decide(command.fullName(), session), session);
-        if (ofTest != null) {
-            return ofTest;
-        }
-        return awaitsTurn(session) ? Verdict.Wait.FOR_RESUME : accept(session, command);
-    }
-
-    /** Whether the memory is checked after a wait. Nothing may be evicted during a pause, and no key of a slot that is arriving. */
-    private boolean waitsForMemory(Unit unit) {
-        return condition.bars() && (condition.paused() || unit.slot() >= 0 && condition.holds(unit.slot()));
-    }
-
-    /** Suspends the client until its user may send another request: {@code user-limit}. Returns false if it may do so now. */
-    private boolean awaitsTurn(ClientSession session) {
-        long leftNanos = session.awaitsTurnNanos(services.clock().nanos());
-        if (leftNanos <= 0) {
-            return false;
-        }
-        suspend(session, leftNanos);
-        return true;
-    }
-
-    private static void suspend(ClientSession session, long nanos) {
-        session.suspension().suspend();
-        session.channel().eventLoop().schedule(() -> session.suspension().wake(), nanos, TimeUnit.NANOSECONDS);
-    }
-
-    /** Carries out what the rules of a test say about a command. Returns null if the command runs. */
-    private static @Nullable Verdict follow(ClientRules.@Nullable Decision decision, ClientSession session) {
-        switch (decision) {
-            case null -> {
-                return null;
-            }
-            case ClientRules.Decision.Refuse(String error) -> {
-                return new Verdict.Refuse(new CommandException(error), false);
-            }
-            case ClientRules.Decision.Delay(long ms) -> {
-                session.suspension().suspend();
-                session.channel().eventLoop().schedule(() -> session.suspension().wake(), ms, TimeUnit.MILLISECONDS);
-                return Verdict.Wait.FOR_RESUME;
-            }
+        return switch (rules == null ? null : rules.decide(command.fullName(), session)) {
+            case null -> null;
+            case ClientRules.Decision.Refuse(String error) -> new Verdict.Refuse(new CommandException(error), false);
+            case ClientRules.Decision.Delay(long ms) -> delay(session, Math.max(1, TimeUnit.MILLISECONDS.toNanos(ms)));
             case ClientRules.Decision.Drop _ -> {
                 session.close();
-                return Verdict.Wait.FOR_RESUME;
+                yield Verdict.Wait.FOR_RESUME;
             }
-        }
+        };
     }
 
     /**
@@ -333,7 +316,7 @@ final class Admission {
     }
 
     /** Refuses unknown commands and wrong numbers of arguments. */
-    private @Nullable CommandException misshapen(Unit unit) {
+    private @Nullable CommandException malformed(Unit unit) {
         Request request = unit.request();
         if (unit.isUnknown()) {
             Command<NodeCall> container = services.table().find(request.toText(0));
@@ -373,7 +356,7 @@ final class Admission {
     }
 
     /** In a cluster: refuses requests whose keys belong to another node, to no node, or to several slots. */
-    private @Nullable CommandException servedElsewhere(ClientSession session, Unit unit) {
+    private @Nullable CommandException redirect(ClientSession session, Unit unit) {
         if (!services.keyspace().clustered()) {
             return session.redirects() ? atPrimary(session, unit) : null;
         }
@@ -388,26 +371,14 @@ final class Admission {
                 ? new CommandException("REDIRECT " + services.primary()) : null;
     }
 
-    /**
-     * Suspends a client until FAILOVER has ended. Without cluster mode, both nodes are replicas for a moment, and would redirect the client
-     * to each other.
-     */
-    private boolean awaitsPrimary(ClientSession session) {
-        return !services.keyspace().clustered() && condition.delays().paused(PausePurpose.FAILOVER)
-                && condition.delays().suspends(session, true);
-    }
-
-    /**
-     * Suspends a client until this node serves the slots of its former primary, which already redirects clients here. Otherwise both nodes
-     * would redirect the client to each other, and some clients give up after five redirects.
-     */
-    private boolean awaitsPromotion(ClientSession session, Unit unit) {
-        if (!condition.delays().promoting() || unit.slot() < 0 || session.standalone()) {
+    /** Whether the slot of a request belongs to the primary of this replica. */
+    private boolean isOfMyPrimary(ClientSession session, Unit unit) {
+        if (unit.slot() < 0 || session.standalone()) {
             return false;
         }
         ClusterView view = services.view();
         NodeView owner = view.owner(unit.slot());
-        return owner != null && owner.id().equals(view.myself().primary()) && condition.delays().suspendsForPromotion(session);
+        return owner != null && owner.id().equals(view.myself().primary());
     }
 
     /** Returns the redirect, or null if this node serves the slot after all. */
@@ -468,47 +439,6 @@ final class Admission {
         Route route = Router.route(view, slot, terms, keys);
         boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && view.migratingTo(slot) != null;
         return changesLeftKeys && condition.freezesKeys(slot) ? new Route.Interrupted() : route;
-    }
-
-    /**
-     * Refuses commands that the state of this node does not allow: failed saves, too few replicas, a read-only replica, stale
-     * data, or loading.
-     */
-    private @Nullable CommandException unready(ClientSession session, Unit unit) {
-        Command<NodeCall> command = unit.command();
-        boolean write = unit.has(CommandFlag.WRITE);
-        boolean forData = (unit.flags() & FOR_DATA) != 0;
-        // PING gets this error, too, so that monitoring programs notice it.
-        CommandException closed = write ? condition.refusalOfWrites(serverOf(session, command))
-                : command.name().equals("PING") ? condition.refusalByDisk() : null;
-        if (closed != null) {
-            return closed;
-        }
-        if (session.subscribed() && !session.resp3() && !FOR_SUBSCRIBERS.contains(command.name())) {
-            return Errors.err("Can't execute '" + command.fullName() + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT"
-                    + " / RESET are allowed in this context");
-        }
-        if (condition.stale() && (forData || !unit.allHave(CommandFlag.STALE))) {
-            return Errors.MASTER_DOWN;
-        }
-        boolean waits = condition.loading() ? forData || !unit.allHave(CommandFlag.LOADING)
-                : condition.loadingBeside() && unit.has(CommandFlag.NO_ASYNC_LOADING) && !choosesPrimary(command)
-                        || condition.arriving() && !unit.allHave(CommandFlag.LOADING) && !formsCluster(command);
-        return waits ? Errors.LOADING : null;
-    }
-
-    /**
-     * Commands that choose another primary run while new data is loaded beside the old data. Redis lets them wait for the end
-     * of loading, but it starts to load only when all data has arrived. Granary loads the data while it arrives, and an
-     * operator must be able to cancel that while the old data is still there.
-     */
-    private static boolean choosesPrimary(Command<NodeCall> command) {
-        return CHOOSING_PRIMARY.contains(command.fullName());
-    }
-
-    /** Whether a command is one of those with which operators and tools go on to form the cluster after CLUSTER MEET. */
-    private static boolean formsCluster(Command<NodeCall> command) {
-        return command.fullName().startsWith("cluster|");
     }
 
     /** Queues the command of a unit for EXEC. Returns false if the transaction would become too long. */

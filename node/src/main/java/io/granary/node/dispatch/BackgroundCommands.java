@@ -133,7 +133,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     private boolean mayChange(int ofKeys) {
         NodeCondition condition = services.condition();
         if (condition.halted() || condition.loading() || condition.replica()
-                || (condition.bars() && (condition.readOnly() || condition.paused() || condition.holds(ofKeys)))) {
+                || condition.readOnly() || condition.paused() || condition.holds(ofKeys)) {
             return false;
         }
         if (!services.keyspace().clustered()) {

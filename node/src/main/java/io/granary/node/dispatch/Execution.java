@@ -7,6 +7,7 @@ import io.granary.node.client.LoopBuffers;
 import io.granary.node.client.ReplyBatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
+import io.granary.node.condition.Restrictions;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
@@ -64,6 +65,7 @@ final class Execution {
     private final Admission admission;
     private final Refusals refusals;
     private final NodeCondition condition;
+    private final Restrictions restrictions;
     private final PauseBarrier.Gate gate;
     private final LockedExecution locked;
     private final KeptLocks kept;
@@ -96,6 +98,7 @@ final class Execution {
         this.admission = admission;
         this.refusals = refusals;
         this.condition = services.condition();
+        this.restrictions = condition.restrictions();
         this.gate = services.pauseBarrier().gate();
         this.locked = new LockedExecution(services, reply, buffers.replies(), call, refusals, statistics);
         this.kept = new KeptLocks(services.log(), services.faults(), answers, keyspace.stripes() == 1);
@@ -320,14 +323,14 @@ final class Execution {
             return Outcome.BUSY;
         }
         try {
-            if (condition.bars() && barred(caller, unit, slot) == Outcome.PAUSED && condition.holds(slot)) {
+            if (restrictions.applyUnderLock() && recheck(caller, unit, slot) == Outcome.PAUSED && condition.holds(slot)) {
                 // The redirect target is unknown until the slot's lock is released.
                 return Outcome.PAUSED;
             }
             if (clustered && !hereUnderLock(caller, unit)) {
                 return Outcome.ELSEWHERE;
             }
-            Outcome allowed = condition.bars() ? barred(caller, unit, slot) : Outcome.RAN;
+            Outcome allowed = restrictions.applyUnderLock() ? recheck(caller, unit, slot) : Outcome.RAN;
             if (sourced != null && allowed == Outcome.RAN) {
                 allowed = prepare(sourced, client(caller), unit);
             }
@@ -370,7 +373,7 @@ final class Execution {
         }
         gate.enter();
         try {
-            Outcome allowed = condition.bars() ? barred(caller, unit, heldSlot(unit)) : Outcome.RAN;
+            Outcome allowed = restrictions.applyUnderLock() ? recheck(caller, unit, heldSlot(unit)) : Outcome.RAN;
             if (allowed != Outcome.RAN) {
                 return allowed;
             }
@@ -385,7 +388,7 @@ final class Execution {
     }
 
     private Outcome readUnlocked(Caller caller, Unit unit) {
-        if (condition.bars() && barred(caller, unit, heldSlot(unit)) == Outcome.PAUSED) {
+        if (restrictions.applyUnderLock() && recheck(caller, unit, heldSlot(unit)) == Outcome.PAUSED) {
             return Outcome.PAUSED;
         }
         if (!condition.linearizable() || !ConfirmedReads.readsWithoutLocks(unit.command())) {
@@ -420,15 +423,15 @@ final class Execution {
      * paused. Then {@link BlockedOnKeys#announceChanges} serves them after the pause.
      */
     private boolean mayServe(Unit unit) {
-        return (unit.flags() & Admission.WRITES) != 0 || !condition.bars();
+        return (unit.flags() & Admission.WRITES) != 0 || !restrictions.applyUnderLock();
     }
 
     /**
      * Checks the role, pauses and holds again. They cannot change any more, because the caller holds a lock or has entered its
      * gate.
      */
-    private Outcome barred(Caller caller, Unit unit, int slot) {
-        if ((unit.flags() & condition.barredFlags()) == 0 || caller.trusted()) {
+    private Outcome recheck(Caller caller, Unit unit, int slot) {
+        if ((unit.flags() & condition.restrictedFlags()) == 0 || caller.trusted()) {
             return Outcome.RAN;
         }
         if ((unit.flags() & Admission.WRITES) == 0) {
@@ -474,7 +477,7 @@ final class Execution {
 
     /** Whether this node has become a replica, or has begun to follow another server, while the command waited for its locks. */
     private boolean mayWriteNoMore(Caller caller, Unit unit) {
-        return condition.bars() && unit.has(CommandFlag.WRITE) && !caller.trusted()
+        return restrictions.applyUnderLock() && unit.has(CommandFlag.WRITE) && !caller.trusted()
                 && condition.refusalByRole(Admission.serverOf(caller, unit.command())) != null;
     }
 

@@ -2,6 +2,7 @@ package io.granary.node.dispatch;
 
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
+import io.granary.node.condition.Restriction;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -56,7 +57,7 @@ final class Refusals {
         // A promotion disconnects the readers, but it misses one that is still connecting.
         boolean staysHere = wantsReplica && services.condition().replica();
         if (caller.standalone() && caller instanceof ClientSession session
-                && (redirected || !staysHere && (reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN))) {
+                && (redirected || (!staysHere && Restriction.movesClient(reason)))) {
             session.leave();
             return false;
         }

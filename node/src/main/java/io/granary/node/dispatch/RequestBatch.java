@@ -106,7 +106,8 @@ final class RequestBatch {
      */
     RequestDecoder.Result fill(ClientSession session, MemorySegment in, int at, int to) {
         return fill(
-                session, session.decoder(), session.unfinished(), in, at, to, session.unrestricted() && condition.quiet() ? SIZE : 1);
+                session, session.decoder(), session.unfinished(), in, at, to,
+                session.unrestricted() && condition.restrictions().allowFastPath() ? SIZE : 1);
     }
 
     /**

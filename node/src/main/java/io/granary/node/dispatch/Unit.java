@@ -153,9 +153,9 @@ public final class Unit {
         return (flags & flag.bit()) != 0;
     }
 
-    /** Whether its command and all queued commands have the flag. */
-    boolean allHave(CommandFlag flag) {
-        return (commonFlags & flag.bit()) != 0;
+    /** The flags that its command and all queued commands have. */
+    long commonFlags() {
+        return commonFlags;
     }
 
     /** The commands of the transaction, or null for a single command. */

@@ -102,7 +102,7 @@ public final class WokenExecution {
         repliesFirst = services.pops().repliesFirst(command.flagBits());
         // The rights may have changed while the client was blocked.
         CommandException refusal = permissions.refusal(session, command, request);
-        if (refusal == null && services.condition().bars() && command.is(CommandFlag.WRITE)) {
+        if (refusal == null && command.is(CommandFlag.WRITE)) {
             refusal = services.condition().refusalByRole(session.standaloneServer());
         }
         if (refusal != null) {

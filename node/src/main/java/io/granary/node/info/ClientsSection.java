@@ -42,7 +42,7 @@ public final class ClientsSection implements InfoSection {
                 .field("maxclients", clientsMax.value())
                 .field("client_recent_max_input_buffer", sums.largestInputBytes())
                 .field("client_recent_max_output_buffer", sums.largestOutputBytes())
-                .field("blocked_clients", condition.delays().waitingCount() + sums.blocked())
+                .field("blocked_clients", condition.restrictions().blockedClients() + sums.blocked())
                 .field("tracking_clients", tracking.clients())
                 .field("pubsub_clients", sums.subscribers())
                 .field("watching_clients", sums.watching())

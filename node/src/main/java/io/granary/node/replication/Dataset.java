@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
@@ -224,7 +225,7 @@ public final class Dataset {
         if (history.hasHistory()) {
             history.lead(ids.from(history.offset(), epoch));
         }
-        condition.emptied(false);
+        condition.restrictions().set(Restriction.EMPTIED, false);
     }
 
     // ---- what is told of it; no lock is held ----
@@ -253,7 +254,7 @@ public final class Dataset {
         ReplicationPoint point = content.point();
         boolean precedes = precedes(point, place);
         boolean claimed = replace(current, () -> {
-            condition.emptied(true);
+            condition.restrictions().set(Restriction.EMPTIED, true);
             keyspace.replaceBy(keyspace.shadow(), clock.unixMs());
             follow(point, content.ownedSlots(), place);
             inFile = true;
@@ -292,7 +293,7 @@ public final class Dataset {
         keyspace.lockAll();
         try {
             empty();
-            condition.emptied(true);
+            condition.restrictions().set(Restriction.EMPTIED, true);
             inFile = false;
         } finally {
             keyspace.unlockAll();

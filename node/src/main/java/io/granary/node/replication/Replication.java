@@ -6,6 +6,7 @@ import io.granary.gossip.InSyncState;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.ParallelFigures;
 import io.granary.node.fault.Faults;
@@ -545,8 +546,8 @@ public final class Replication implements AutoCloseable {
 
     /** Updates the rules for clients after a change of role, link or directives. */
     private synchronized void refresh() {
-        condition.readOnly(isReplica() && settings.readOnly());
-        condition.stale(isReplica() && !state.connected() && !settings.servesStale());
+        condition.restrictions().set(Restriction.READ_ONLY, isReplica() && settings.readOnly());
+        condition.restrictions().set(Restriction.STALE, isReplica() && !state.connected() && !settings.servesStale());
     }
 
     private void noteDown() {

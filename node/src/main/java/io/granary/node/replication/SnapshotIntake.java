@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.BytePipe;
 import io.granary.node.network.PrimaryConnector;
@@ -126,7 +127,7 @@ final class SnapshotIntake {
         try {
             return switch (way) {
                 case BESIDE -> {
-                    condition.loadingBeside(true);
+                    condition.restrictions().set(Restriction.ASYNC_LOADING, true);
                     yield load(withinMemory(source), length, LoadNotice.BESIDE, swap);
                 }
                 case ONTO_NOTHING -> load(
@@ -143,8 +144,8 @@ final class SnapshotIntake {
                     + condition.budget().report().shortage(), stopped);
         } finally {
             room.syncing(false);
-            condition.loadingBeside(false);
-            condition.loading(false);
+            condition.restrictions().set(Restriction.ASYNC_LOADING, false);
+            condition.restrictions().set(Restriction.LOADING, false);
         }
     }
 
@@ -174,7 +175,7 @@ final class SnapshotIntake {
     }
 
     private void haveClientsWait() {
-        condition.loading(true);
+        condition.restrictions().set(Restriction.LOADING, true);
         loading.notice(LoadNotice.WAIT);
     }
 
@@ -214,7 +215,7 @@ final class SnapshotIntake {
 
     private boolean replaceBy(ReceivedFile file, ReceivedFile.Content content, ReadableByteChannel source, Receiver receiver)
             throws IOException {
-        condition.loading(true);
+        condition.restrictions().set(Restriction.LOADING, true);
         if (!everybodyWaits()) {
             throw new IOException("a command has not ended for " + ROUND_MS_MAX + " ms");
         }

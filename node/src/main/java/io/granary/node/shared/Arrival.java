@@ -1,6 +1,7 @@
 package io.granary.node.shared;
 
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.log.NodeLog;
 import io.granary.node.shared.SharedNodes.Standing;
 import io.granary.node.system.Clock;
@@ -54,7 +55,7 @@ final class Arrival {
         if (late || standing == Standing.SAME) {
             end();
         } else {
-            condition.arriving(different);
+            condition.restrictions().set(Restriction.JOINING, different);
         }
     }
 
@@ -63,7 +64,7 @@ final class Arrival {
         if (state.isNew()) {
             begun = false;
             state.settled();
-            condition.arriving(false);
+            condition.restrictions().set(Restriction.JOINING, false);
         }
     }
 }

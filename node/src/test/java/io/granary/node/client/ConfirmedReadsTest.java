@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.condition.ClientDelays.PausePurpose;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.BadValueException;
 import io.granary.node.process.MemoryPart;
 import io.granary.node.replication.ReplicationIds;
@@ -128,7 +129,7 @@ class ConfirmedReadsTest {
     @Test
     void aWriteThatIsRefusedBeforeItRunsKeepsItsError() {
         writeUnconfirmed("SET a 1");
-        loop.condition.lacksReplicas(true);
+        loop.condition.restrictions().set(Restriction.NO_QUORUM, true);
         assertThat(client.send("DEL a\r\n")).startsWith("-NOREPLICAS");
     }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.LoopFixture.Peer;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.BadValueException;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StripeLock;
@@ -122,9 +123,9 @@ class LoopRemovalsTest {
     @Test
     void readsEvictNothing() throws Exception {
         configure("maxmemory", "200000", "maxmemory-policy", "allkeys-lru");
-        loop.condition.scriptsBusy(true);
+        loop.condition.restrictions().set(Restriction.BUSY_SCRIPT, true);
         send("SET k# $", KEYS);
-        loop.condition.scriptsBusy(false);
+        loop.condition.restrictions().set(Restriction.BUSY_SCRIPT, false);
 
         send("GET k#", KEYS);
         assertThat(loop.keyspace.stats().evicted()).isZero();

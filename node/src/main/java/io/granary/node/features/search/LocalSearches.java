@@ -8,6 +8,7 @@ import io.granary.modules.search.index.NodeIndexes;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.text.Synonyms;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import io.granary.node.priority.ThreadPriority;
@@ -327,7 +328,7 @@ final class LocalSearches implements AutoCloseable {
         if (condition.handsOver() || condition.replica()) {
             return SlotSet.EMPTY;
         }
-        return condition.bars() ? slots.filter(slot -> !condition.holds(slot)) : slots;
+        return condition.restrictions().isActive(Restriction.HELD_SLOTS) ? slots.filter(slot -> !condition.holds(slot)) : slots;
     }
 
     /** Whether a request to the nodes deletes keys. */

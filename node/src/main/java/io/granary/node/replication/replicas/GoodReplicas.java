@@ -2,7 +2,9 @@ package io.granary.node.replication.replicas;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.system.Clock;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -21,7 +23,6 @@ final class GoodReplicas {
     @GuardedBy("this")
     private long expectedUntilNanos;
     private volatile int count;
-    private volatile boolean lacksQuorum;
 
     GoodReplicas(Supplier<? extends ReplicaProgress[]> replicas, ReplicaSettings settings, NodeCondition condition, Clock clock) {
         this.replicas = replicas;
@@ -49,31 +50,8 @@ final class GoodReplicas {
         }
         count = near;
         boolean few = near < settings.goodWanted();
-        // one state begins before the other ends
-        if (few && clock.nanos() - expectedUntilNanos < 0) {
-            condition.delays().expectsReplicas(true);
-            condition.lacksReplicas(lacksQuorum);
-        } else {
-            condition.lacksReplicas(few || lacksQuorum);
-            condition.delays().expectsReplicas(false);
-        }
-    }
-
-    /**
-     * Sets whether writes are refused because they would wait in vain for {@code cluster-write-quorum}. Returns whether this is a
-     * change.
-     */
-    boolean lacksQuorum(boolean on) {
-        boolean news = lacksQuorum != on;
-        lacksQuorum = on;
-        if (news) {
-            recount();
-        }
-        return news;
-    }
-
-    boolean lacksQuorum() {
-        return lacksQuorum;
+        boolean expected = few && clock.nanos() - expectedUntilNanos < 0;
+        condition.restrictions().set(Map.of(Restriction.REPLICAS_EXPECTED, expected, Restriction.FEW_REPLICAS, few && !expected));
     }
 
     int count() {

@@ -11,6 +11,7 @@ import io.granary.gossip.WriteQuorum;
 import io.granary.gossip.insync.StoredQuorum;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
@@ -201,12 +202,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             ReplicaLink link = link(node);
             return link != null && link.lagSeconds() < SILENT_SECONDS && (!stalled || link.safeOffset() > quorum.reached());
         };
-        if (!good.lacksQuorum() && quorum.isMetBy(confirms)) {
+        if (!lacksQuorum() && quorum.isMetBy(confirms)) {
             return null;
         }
         return new Shortfall(
                 now.nodes().stream().filter(node -> quorum.awaits(node.id()) && !confirms.test(node.id())).map(NodeView::address).toList(),
-                stuck, good.lacksQuorum());
+                stuck, lacksQuorum());
     }
 
     /** Whether replies have waited for a replica since the last {@link #look}, or the next one would. */
@@ -222,7 +223,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
      */
     public boolean awaitsDisks(long offset) {
         synchronized (lock) {
-            boolean stored = inSync.get().mandate().stored() != null && !good.lacksQuorum();
+            boolean stored = inSync.get().mandate().stored() != null && !lacksQuorum();
             return active && quorum.reached() < offset
                     && (stored || Arrays.stream(replicas.get()).anyMatch(each -> each.syncsEachWrite() && each.safeOffset() < offset));
         }
@@ -335,12 +336,14 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         }
     }
 
+    private boolean lacksQuorum() {
+        return condition.restrictions().isActive(Restriction.NO_QUORUM);
+    }
+
     private void lacks(boolean on) {
-        if (good.lacksQuorum() != on) {
-            // The gate knows it first and last, so that writes at the standalone port wait for as long as others are refused.
-            gate.get().lacksReplicas(true);
-            good.lacksQuorum(on);
+        if (lacksQuorum() != on) {
             gate.get().lacksReplicas(on);
+            condition.restrictions().set(Restriction.NO_QUORUM, on);
             log.warning(!on ? "Enough replicas have the last writes again"
                     : !countsOtherZones() ? "Writes are refused: too few replicas have the last ones (cluster-write-quorum)"
                     : "Writes are refused: too few replicas in other availability zones have the last ones (cluster-write-quorum zones)"

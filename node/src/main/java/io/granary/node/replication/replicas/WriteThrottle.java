@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.condition.Restriction;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Timer;
@@ -92,7 +93,7 @@ final class WriteThrottle {
     /** The log has grown. Any thread may call this that holds no lock. */
     void check(ReplicaLink link) {
         double speed = link.bytesPerNano();
-        if (speed == 0 || !link.maySlowWriters() || condition.replica() || condition.delays().throttled()) {
+        if (speed == 0 || !link.maySlowWriters() || condition.replica() || isThrottling()) {
             return;
         }
         long allowedBytes = (long) (speed * settings.throttleLagNanos());
@@ -116,16 +117,20 @@ final class WriteThrottle {
         long waitNanos = Math.clamp(earlyNanos, -WAIT_NANOS_MIN, Math.min(WAIT_NANOS_MAX, (long) (excessBytes / bytesPerNano)));
         account.offset = offset;
         account.dueNanos = now + waitNanos;
-        if (waitNanos >= WAIT_NANOS_MIN && now - openedNanos >= OPEN_NANOS_MIN && !condition.delays().throttled()) {
+        if (waitNanos >= WAIT_NANOS_MIN && now - openedNanos >= OPEN_NANOS_MIN && !isThrottling()) {
             account.waitedNanos = now;
             counts.throttled(waitNanos);
             timer.after(waitNanos, this::open);
-            condition.delays().throttled(true);
+            condition.restrictions().set(Restriction.THROTTLE, true);
         }
     }
 
     private synchronized void open() {
-        condition.delays().throttled(false);
+        condition.restrictions().set(Restriction.THROTTLE, false);
         openedNanos = clock.nanos();
+    }
+
+    private boolean isThrottling() {
+        return condition.restrictions().isActive(Restriction.THROTTLE);
     }
 }
