@@ -17,7 +17,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The short replies of one turn of an event loop, which are sent after the requests of all ready connections have run.
+ * The short replies and pushes of one turn of an event loop, which are sent after the requests of all ready connections have run.
  *
  * <p>The command path and the kernel's TCP stack do not fit into the CPU caches together. If they alternate for each connection, each
  * evicts the other. The replies also bypass Netty's outbound queue, which gets only the bytes that a socket does not take.
@@ -57,14 +57,28 @@ final class GatheredReplies implements AutoCloseable {
 
     /** Takes over the replies to a connection that has no other unsent bytes. */
     void add(Outlet outlet, ReplyBuffer replies, boolean mayWait) {
+        enqueue(outlet, replies.moveTo(segment, nextOffset()), mayWait);
+    }
+
+    /** Copies a push for a connection that has no other unsent bytes. It is sent after the earlier replies to other connections. */
+    void add(Outlet outlet, ByteBuf push) {
+        buffer.setBytes(nextOffset(), push, push.readerIndex(), push.readableBytes());
+        enqueue(outlet, push.readableBytes(), true);
+    }
+
+    private int nextOffset() {
         if (waiting.isEmpty()) {
             used = 0;
             workedNanos = 0;
         }
+        return used;
+    }
+
+    private void enqueue(Outlet outlet, int bytes, boolean mayWait) {
         outlet.source = this;
         outlet.offset = used;
-        outlet.bytes = replies.moveTo(segment, used);
-        used += outlet.bytes;
+        outlet.bytes = bytes;
+        used += bytes;
         waiting.add(outlet);
         if (waiting.size() == CONNECTIONS_MAX || used > BYTES - REPLY_BYTES_MAX) {
             sendAll();

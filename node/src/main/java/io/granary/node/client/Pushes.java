@@ -71,13 +71,15 @@ public final class Pushes {
     /**
      * Writes a message that several clients receive, without flushing it. On the client's event loop. Returns true for the
      * first message since the last {@link #flush}; the caller then has to call {@link #flush} later.
+     *
+     * @param last see {@link SessionOutput#write}
      */
-    public boolean write(ByteBuf message) {
+    public boolean write(ByteBuf message, boolean last) {
         if (session.closing()) {
             return false;
         }
         session.countSent(message.readableBytes());
-        session.context().write(message.retainedDuplicate(), session.context().voidPromise());
+        session.output().write(message, last);
         unflushedBytes += message.readableBytes();
         boolean first = !unflushed;
         unflushed = true;

@@ -75,6 +75,19 @@ final class SessionOutput {
         context.flush();
     }
 
+    /**
+     * Writes a push that several clients share. The caller flushes the connection later.
+     *
+     * @param last whether no further push follows before that flush, and no lock is held
+     */
+    void write(ByteBuf push, boolean last) {
+        if (last && outlet != null && push.readableBytes() <= GatheredReplies.REPLY_BYTES_MAX && waitingBytes() == 0) {
+            buffers.gathered().add(outlet, push);
+        } else {
+            toChannel.accept(push.retainedDuplicate());
+        }
+    }
+
     /** The event loop's reply buffer must be empty. */
     void send(WithheldReplies replies) {
         if (replies.head().length > 0) {

@@ -108,7 +108,7 @@ final class DeliveryQueue implements Runnable {
         awake = false;
         take();
         lock.unlock();
-        deliver(null);
+        deliver(null, true);
         flush();
     }
 
@@ -118,8 +118,8 @@ final class DeliveryQueue implements Runnable {
     }
 
     /** Writes a push to a client, which {@link #flush} sends. */
-    void write(ClientSession session, ByteBuf push) {
-        if (session.pushes().write(push)) {
+    void write(ClientSession session, ByteBuf push, boolean last) {
+        if (session.pushes().write(push, last)) {
             unflushed.add(session);
         }
     }
@@ -144,6 +144,10 @@ final class DeliveryQueue implements Runnable {
 
     /** Writes the taken messages to their receivers. The task that is scheduled for the delivery flushes them. */
     void deliver(@Nullable Subscriber caller) {
+        deliver(caller, false);
+    }
+
+    private void deliver(@Nullable Subscriber caller, boolean flushFollows) {
         MessageBatch batch = delivering;
         if (batch.size() == 0) {
             return;
@@ -155,7 +159,7 @@ final class DeliveryQueue implements Runnable {
             if (batch.message(from) == null) {
                 disconnect(batch.topic(from), receivers);
             } else {
-                send(batch, from, to, receivers, caller);
+                send(batch, from, to, receivers, caller, flushFollows && to == batch.size());
             }
             for (int i = from; i < to; i++) {
                 if (batch.message(i) != null) {
@@ -191,7 +195,7 @@ final class DeliveryQueue implements Runnable {
         return to;
     }
 
-    private void send(MessageBatch batch, int from, int to, List<Subscriber> receivers, @Nullable Subscriber caller) {
+    private void send(MessageBatch batch, int from, int to, List<Subscriber> receivers, @Nullable Subscriber caller, boolean last) {
         ByteBuf resp2 = null;
         ByteBuf resp3 = null;
         for (Subscriber subscriber : receivers) {
@@ -206,7 +210,7 @@ final class DeliveryQueue implements Runnable {
             if (subscriber == caller) {
                 caller.keep(text.retainedDuplicate());
             } else {
-                write(subscriber.session(), text);
+                write(subscriber.session(), text, last);
                 if (caller == null && subscriber.session().pushes().isLong()) {
                     subscriber.session().pushes().flush();
                 }

@@ -152,7 +152,7 @@ final class Subscriber implements Subscriptions {
             return;
         }
         ByteBuf push = PushText.answer(topic.kind().unsubscribeWord(), topic.name(), shardChannels(), session.resp3());
-        queue.write(session, push);
+        queue.write(session, push, false);
         push.release();
         forgetIfEmpty();
     }

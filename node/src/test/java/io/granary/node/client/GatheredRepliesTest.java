@@ -92,6 +92,11 @@ class GatheredRepliesTest {
             assertThat(output.waitingBytes()).isEqualTo(text.length());
         }
 
+        void push(ByteBuf shared, boolean last) {
+            output.write(shared, last);
+            context.flush();
+        }
+
         void expect(String text) throws IOException {
             assertThat(new String(socket.getInputStream().readNBytes(text.length()), US_ASCII)).isEqualTo(text);
         }
@@ -139,6 +144,27 @@ class GatheredRepliesTest {
             client.context.close();
         });
         assertThat(client.socket.getInputStream()).hasContent("12345");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5000, GatheredReplies.REPLY_BYTES_MAX, GatheredReplies.REPLY_BYTES_MAX + 1})
+    void aSharedPushKeepsItsPlaceAmongTheRepliesOfEachClient(int length) throws Exception {
+        for (int i = 0; i < 2 * GatheredReplies.CONNECTIONS_MAX; i++) {
+            new Client();
+        }
+        String text = "p".repeat(length);
+        ByteBuf push = Unpooled.copiedBuffer("skipped" + text, US_ASCII).skipBytes("skipped".length());
+        inOneTurn(() -> {
+            clients.getFirst().gather("0");
+            clients.forEach(client -> client.push(push, true));
+            clients.forEach(client -> client.reply("1", true));
+            clients.forEach(client -> client.push(push, false));
+        });
+        clients.getFirst().expect("0");
+        for (Client client : clients) {
+            client.expect(text + "1" + text);
+        }
+        inOneTurn(() -> assertThat(push.release()).isTrue());
     }
 
     @Test
