@@ -7,11 +7,17 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.persistence.codec.Codec;
+import io.granary.persistence.codec.Compressor;
+import io.granary.persistence.codec.Envelope;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,6 +132,30 @@ class CompressedSnapshotsTest {
             await().until(() -> Files.exists(folder.resolve("dump.rdb")));
             assertThat(codecOf(folder.resolve("dump.rdb"))).isEqualTo(ofFile);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"swapdb", "disabled"})
+    void aReplicaRefusesASnapshotThatIsCompressedTwice(String load) throws IOException {
+        String rdb = compress(compress("REDIS0011\0\1k\1v\377" + "\0".repeat(8)));
+        try (Peer replica = Peer.start(Kind.GRANARY, "--repl-diskless-load", load);
+                ScriptedPrimary primary = new ScriptedPrimary(dialogue -> {
+                    dialogue.untilPsync();
+                    dialogue.say("+FULLRESYNC " + "a".repeat(40) + " 0\r\n$" + rdb.length() + "\r\n" + rdb).listen();
+                })) {
+            replica.follow(primary.port());
+            await().untilAsserted(() -> assertThat(replica.log()).contains("its content is compressed again"));
+            assertThat(replica.text("DBSIZE")).isEqualTo("0");
+        }
+    }
+
+    private static String compress(String plain) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (Compressor compressor = Compressor.of(Codec.ZSTD, Envelope.RDB, Compressor.Target.of(Channels.newChannel(out)))) {
+            compressor.write(ByteBuffer.wrap(plain.getBytes(StandardCharsets.ISO_8859_1)));
+            compressor.finish();
+        }
+        return out.toString(StandardCharsets.ISO_8859_1);
     }
 
     @Test

@@ -19,8 +19,12 @@ public final class PlainChannel implements ReadableByteChannel {
     private ByteBuffer input = ByteBuffer.allocate(0);
     private ByteBuffer plain = input;
     private boolean begun;
+    /** The first bytes of the decompressed content. */
+    private final ByteBuffer plainHead = ByteBuffer.allocate(Envelope.MAGIC.length());
     /** Null if the source is not compressed. */
     private @Nullable Decompressor decompressor;
+    /** Every later read repeats it, because a reader that only peeks may ignore it. */
+    private @Nullable CodecException failure;
 
     private PlainChannel(ReadableByteChannel source, Envelope envelope, long knownBytes) {
         this.source = source;
@@ -45,6 +49,18 @@ public final class PlainChannel implements ReadableByteChannel {
     /** Reads at least one byte, or returns -1 at the end. */
     @Override
     public int read(ByteBuffer into) throws IOException {
+        if (failure != null) {
+            throw failure;
+        }
+        try {
+            return readPlain(into);
+        } catch (CodecException corrupt) {
+            failure = corrupt;
+            throw corrupt;
+        }
+    }
+
+    private int readPlain(ByteBuffer into) throws IOException {
         if (!begun) {
             begin();
         }
@@ -57,6 +73,7 @@ public final class PlainChannel implements ReadableByteChannel {
                 return -1;
             }
             plain = compressed.next(input);
+            requireSingleLayer();
             if (!plain.hasRemaining() && !input.hasRemaining() && !compressed.hasEnded()) {
                 if (source.read(input.clear()) < 0) {
                     throw CodecException.truncated();
@@ -65,6 +82,16 @@ public final class PlainChannel implements ReadableByteChannel {
             }
         }
         return move(plain, into);
+    }
+
+    /** Readers are stacked, and each would remove one layer. That would multiply the limit of the expansion. */
+    private void requireSingleLayer() throws CodecException {
+        if (plainHead.hasRemaining()) {
+            move(plain.duplicate(), plainHead);
+        }
+        if (!plainHead.hasRemaining() && Envelope.mayBeginWith(plainHead)) {
+            throw CodecException.corrupt("its content is compressed again");
+        }
     }
 
     private void begin() throws IOException {

@@ -93,6 +93,14 @@ final class CodecsTest {
         assertThat(compress(codec, SAMPLE).length).isLessThan(SAMPLE.length / 10);
     }
 
+    /** A replica stacks two readers, so a second layer would multiply the limit of the expansion. */
+    @ParameterizedTest
+    @EnumSource
+    void contentThatIsCompressedTwiceIsRefused(Codec codec) throws IOException {
+        byte[] twice = compress(codec, compress(codec, SAMPLE));
+        assertThatThrownBy(() -> decompress(twice, 1)).hasMessageContaining("compressed again");
+    }
+
     /** The envelope, the magic number of the frame, and the flags that announce a checksum. */
     @Test
     void aFileBeginsAsOneOfValkey() throws IOException {

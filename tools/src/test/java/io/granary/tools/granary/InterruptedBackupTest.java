@@ -49,6 +49,23 @@ class InterruptedBackupTest extends EmbeddedStories {
         assertThat(Run.expecting(0, "restore", any, once).out()).contains("Restored " + KEYS + " keys");
     }
 
+    @Test
+    void aPartOfACompressedBackupIsNotRestored() throws IOException, InterruptedException {
+        cluster = EmbeddedCluster.start(1, "--rdbcompression", "zstd");
+        String any = cluster.node(0).address();
+        Keys.write(Address.parse(any), KEYS);
+        String backup = folder.resolve("backup").toString();
+
+        tell(0, "CONFIG", "SET", "rdb-key-save-delay", "100000");
+        interruptedAfter("/s", "backup", any, backup);
+        assertThat(Run.of("restore", any, backup, "--replace").code()).isNotZero();
+        tell(0, "CONFIG", "SET", "rdb-key-save-delay", "0");
+        Run.expecting(0, "backup", any, backup);
+
+        Run.expecting(0, "call", any, "FLUSHALL");
+        assertThat(Run.expecting(0, "restore", any, backup).out()).contains("Restored " + KEYS + " keys");
+    }
+
     /** Ends the process as soon as it has printed a text. */
     private Run interruptedAfter(String text, String... arguments) throws IOException, InterruptedException {
         Path out = folder.resolve("out");
