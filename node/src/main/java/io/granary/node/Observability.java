@@ -123,7 +123,8 @@ final class Observability {
                         keyspace.stats(), scripts, storage.memoryGuard().groups(), base.condition().budget(),
                         new CompressionFigures(keyspace, configuration.flag("compression"))),
                 new PersistenceSection(
-                        copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"), base.clock()),
+                        copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"),
+                        clients.access()::rolesInUse, base.clock()),
                 new StatsSection(
                         statistics, rates, keyspace.stats(), keyspace::blessedKeys, clients.registry(), copies.replicas(),
                         copies.replication()::streamErrors, services.replicaExpiries()::size,

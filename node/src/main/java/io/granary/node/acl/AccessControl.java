@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The users of a node, and where they come from: {@code requirepass}, the lines {@code user} of the configuration, or a file. */
+/** The users and roles of a node, and where they come from: {@code requirepass}, lines of the configuration, or a file. */
 public final class AccessControl {
 
     private static final Pattern PLAIN_WORD = Pattern.compile("[!-~&&[^\"'\\\\]]+");
@@ -64,10 +64,14 @@ public final class AccessControl {
     public void start() throws StartFailure {
         users.requirePassword(password.raw());
         Map<String, List<String>> declared = configuration.users().rules();
-        if (file != null && !declared.isEmpty()) {
+        Map<String, List<String>> roles = configuration.users().roles();
+        if (file != null && !(declared.isEmpty() && roles.isEmpty())) {
             throw new StartFailure("Configuring users in the configuration file and at the same time setting an ACL file path is"
                     + " invalid. Please define either an ACL file or declare users directly in the configuration file, but not"
                     + " both.");
+        }
+        for (Map.Entry<String, List<String>> role : roles.entrySet()) {
+            declareRole(role.getKey(), role.getValue());
         }
         for (Map.Entry<String, List<String>> user : declared.entrySet()) {
             declare(user.getKey(), user.getValue());
@@ -78,6 +82,18 @@ public final class AccessControl {
         }
         users.tellRulesWithoutEffect(log::warning);
         configuration.users().rewriteAs(this::lines);
+    }
+
+    private void declareRole(String name, List<String> rules) throws StartFailure {
+        String nameError = Role.nameError(name);
+        if (nameError != null) {
+            throw new StartFailure("Error in role declaration '" + name + "': " + nameError);
+        }
+        try {
+            users.replaceRole(name, rules);
+        } catch (BadRuleException refusal) {
+            throw new StartFailure("Error in role declaration '" + name + "', rule '" + refusal.rule() + "': " + refusal.getMessage());
+        }
     }
 
     private void declare(String name, List<String> rules) throws StartFailure {
@@ -98,23 +114,31 @@ public final class AccessControl {
     }
 
     /**
-     * Returns the {@code user} lines for CONFIG REWRITE. The default user gets no line while {@code requirepass} says the same,
-     * so that a later change of {@code requirepass} in the file takes effect.
+     * Returns the {@code role} and {@code user} lines for CONFIG REWRITE. The default user gets no line while {@code requirepass} says the
+     * same, so that a later change of {@code requirepass} in the file takes effect.
      */
     private List<String> lines() {
-        return file != null ? List.of() : users.all().stream()
-                .filter(user -> user != users.defaultUser() || !users.defaultUserHas(password.raw()))
-                .map(user -> "user " + quotedIfNeeded(user.name()) + ' ' + Arrays.stream(user.rules().text().split(" "))
-                        .map(AccessControl::quotedIfNeeded).collect(Collectors.joining(" ")))
-                .toList();
+        String implied = users.defaultUserHas(password.raw()) ? users.defaultUser().text() : "";
+        return file != null ? List.of() : users.lines().stream().filter(line -> !line.equals(implied))
+                .map(line -> Arrays.stream(line.split(" ")).map(AccessControl::quotedIfNeeded).collect(Collectors.joining(" "))).toList();
     }
 
-    /** The names of the users that were created, changed or deleted since the node has read or saved them. */
-    public Set<String> unsaved() {
-        Set<String> present = Set.copyOf(file == null ? lines() : file.lines());
-        Set<String> saved = Set.copyOf(file == null ? configuration.users().saved() : file.saved());
+    private List<String> savedLines() {
+        return file == null ? configuration.users().saved() : file.saved();
+    }
+
+    /** The users and roles that were created, changed or deleted since the node has read or saved them. */
+    public Set<AclName> unsaved() {
+        Set<String> present = Set.copyOf(file == null ? lines() : users.lines());
+        Set<String> saved = Set.copyOf(savedLines());
         return Stream.concat(present.stream(), saved.stream()).filter(line -> !present.contains(line) || !saved.contains(line))
-                .map(line -> line.split(" ", 3)[1]).collect(Collectors.toSet());
+                .map(AclName::ofLine).collect(Collectors.toSet());
+    }
+
+    /** The number of roles that exist, or that the node's own files still declare. */
+    public long rolesInUse() {
+        Stream<String> saved = savedLines().stream().filter(line -> line.startsWith(Role.KEYWORD)).map(line -> AclName.ofLine(line).name());
+        return Stream.concat(users.roles().keySet().stream(), saved).distinct().count();
     }
 
     private static String quotedIfNeeded(String word) {

@@ -14,8 +14,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/** The file of {@code aclfile}: a line {@code user name rules} for each user, without comments or quotes. */
+/** The file of {@code aclfile}: lines {@code user name rules} and {@code role name rules} in any order, without quotes. */
 public final class AclFile {
 
     private final Users users;
@@ -33,7 +34,7 @@ public final class AclFile {
     }
 
     /**
-     * Replaces all users by those of the file. If there is an error in any line, nothing changes.
+     * Replaces all users and roles by those of the file. If there is an error in any line, nothing changes.
      *
      * @return all errors in one line, empty if there are none
      */
@@ -45,16 +46,27 @@ public final class AclFile {
             return "Error loading ACLs, opening file '" + name + "': " + DiskReason.of(failure);
         }
         Reader reader = new Reader();
-        for (String line : text.split("\n", -1)) {
-            reader.read(trimmed(line, " \t\r\n"));
+        List<List<String>> lines = Stream.of(text.split("\n", -1))
+                .map(line -> Arrays.asList(trimmed(line, " \t\r\n").split(" ", -1))).toList();
+        // a user may precede its roles
+        for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).getFirst().equals(Role.KEYWORD)) {
+                reader.readRole(lines.get(i), i + 1);
+            }
+        }
+        for (int i = 0; i < lines.size(); i++) {
+            String first = lines.get(i).getFirst();
+            if (!first.isEmpty() && !first.startsWith("#") && !first.equals(Role.KEYWORD)) {
+                reader.readUser(lines.get(i), i + 1);
+            }
         }
         if (!reader.errors.isEmpty()) {
             return reader.errors.append("WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
                     .toString();
         }
-        users.replaceAll(reader.loaded);
+        users.replaceAll(reader.loaded, reader.roles);
         users.notePasswords(reader.applied);
-        saved = lines();
+        saved = users.lines();
         return "";
     }
 
@@ -70,22 +82,34 @@ public final class AclFile {
         return text.substring(from, to);
     }
 
-    /** One pass over the lines. */
+    /** What the lines declare, and their errors. */
     private final class Reader {
 
         private final Map<String, UserRules> loaded = new HashMap<>();
+        private final Map<String, Role> roles = new HashMap<>();
         private final List<String> applied = new ArrayList<>();
         private final StringBuilder errors = new StringBuilder();
-        private int number;
 
-        void read(String line) {
-            number++;
-            if (line.isEmpty()) {
+        void readRole(List<String> words, int number) {
+            String place = name + ':' + number;
+            if (words.size() < 2) {
+                errors.append(place).append(": role line requires a role name. ");
                 return;
             }
-            List<String> words = Arrays.asList(line.split(" ", -1));
+            String role = words.get(1);
+            String nameError = Role.nameError(role);
+            if (nameError != null) {
+                errors.append(place).append(": invalid role name '").append(role).append("': ").append(nameError).append(". ");
+            } else if (roles.containsKey(role)) {
+                errors.append("WARNING: Duplicate role '").append(role).append("' found on line ").append(number).append(". ");
+            } else {
+                roles.put(role, apply(users.newRole(), words, place).role(role));
+            }
+        }
+
+        void readUser(List<String> words, int number) {
             String place = name + ':' + number;
-            if (!words.getFirst().equals("user") || words.size() < 2) {
+            if (!words.getFirst().equals(User.KEYWORD) || words.size() < 2) {
                 errors.append(place).append(" should start with user keyword followed by the username. ");
             } else if (!Users.isName(words.get(1))) {
                 errors.append('\'').append(place).append(": username '").append(words.get(1))
@@ -94,15 +118,14 @@ public final class AclFile {
                 errors.append("WARNING: Duplicate user '").append(words.get(1)).append("' found on line ").append(number)
                         .append(". ");
             } else {
-                loaded.put(words.get(1), rules(words.subList(2, words.size()), place));
+                loaded.put(words.get(1), apply(users.newRules(roles::get), words, place).rules());
             }
         }
 
-        /** Applies all rules of a user. Reports every unknown command, and the first error of another kind. */
-        private UserRules rules(List<String> arguments, String place) {
-            UserRulesBuilder rules = users.newRules();
+        /** Applies all rules of a line. Reports every unknown command, and the first error of another kind. */
+        private UserRulesBuilder apply(UserRulesBuilder rules, List<String> words, String place) {
             boolean reported = false;
-            for (String argument : joined(arguments, place)) {
+            for (String argument : joined(words.subList(2, words.size()), place)) {
                 String rule = trimmed(argument, "\t\r\n");
                 try {
                     rules.apply(rule);
@@ -117,7 +140,7 @@ public final class AclFile {
                     }
                 }
             }
-            return rules.rules();
+            return rules;
         }
 
         private List<String> joined(List<String> arguments, String place) {
@@ -130,10 +153,10 @@ public final class AclFile {
         }
     }
 
-    /** Writes all users to the file, which is replaced atomically. */
+    /** Writes all users and roles to the file, which is replaced atomically. */
     public void save() throws IOException {
         StringBuilder text = new StringBuilder();
-        List<String> lines = lines();
+        List<String> lines = users.lines();
         lines.forEach(line -> text.append(line).append('\n'));
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp-" + ProcessHandle.current().pid());
         try (Replacement replacement = new Replacement(disk, temporary, file, 0)) {
@@ -143,12 +166,7 @@ public final class AclFile {
         saved = lines;
     }
 
-    /** The lines for the present users. */
-    public List<String> lines() {
-        return users.all().stream().map(User::text).toList();
-    }
-
-    /** The lines for the users at the latest load or save. */
+    /** The lines at the latest load or save. */
     public List<String> saved() {
         return saved;
     }

@@ -1,6 +1,6 @@
 package io.granary.node.acl;
 
-/** Why a rule cannot be applied to a user, in the words of Redis. */
+/** Why a rule cannot be applied to a user or role, in the words of Redis. */
 public final class BadRuleException extends Exception {
 
     private static final long serialVersionUID = 1L;
@@ -14,6 +14,7 @@ public final class BadRuleException extends Exception {
         CHANNELS_AFTER_ALL("Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any"
                 + " effect. Try 'resetchannels' to start with an empty list of channels"),
         UNKNOWN_PASSWORD("The password you are trying to remove from the user does not exist"),
+        UNKNOWN_ROLE("The specified ACL role does not exist"),
         BAD_HASH("The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"),
         ARGUMENT_OF_SUBCOMMAND("Allowing first-arg of a subcommand is not supported"),
         OPEN_SELECTOR("Unmatched parenthesis in acl selector");
@@ -49,9 +50,9 @@ public final class BadRuleException extends Exception {
         return rule;
     }
 
-    /** What ACL SETUSER answers. */
-    public String answer() {
+    /** The error of a subcommand of ACL: {@code SETUSER} or {@code SETROLE}. */
+    public String answer(String subcommand) {
         return problem == Problem.OPEN_SELECTOR ? getMessage() + " starting at '" + rule + "'."
-                : "Error in ACL SETUSER modifier '" + rule + "': " + getMessage();
+                : "Error in ACL " + subcommand + " modifier '" + rule + "': " + getMessage();
     }
 }

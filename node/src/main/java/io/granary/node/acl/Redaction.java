@@ -29,7 +29,7 @@ public final class Redaction {
     public static BitSet of(Command<?> command, Request request) {
         return switch (command.name()) {
             case "AUTH" -> from(1, request.count());
-            case "ACL SETUSER", "ACL DELUSER", "ACL GETUSER", "CLUSTER EXCHANGE" -> from(2, request.count());
+            case "ACL SETUSER", "ACL DELUSER", "ACL GETUSER", "ACL SETROLE", "CLUSTER EXCHANGE" -> from(2, request.count());
             case "HELLO" -> ofHello(request);
             case "MIGRATE" -> ofMigrate(request);
             case "CLUSTER FOLLOW" -> ofFollow(request);

@@ -49,8 +49,13 @@ public record Selector(
                 : DatabaseRule.PREFIX + databases.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** All rules as ACL LIST shows them. */
-    String text() {
+    /** The rules of a root selector and of further ones, as ACL LIST shows them. */
+    static String text(List<Selector> selectors) {
+        return selectors.getFirst().text()
+                + selectors.stream().skip(1).map(selector -> " (" + selector.text() + ')').collect(Collectors.joining());
+    }
+
+    private String text() {
         String keysText = keysText();
         String channelsText = channelsText();
         return (allKeys || !keys.isEmpty() ? keysText + ' ' : "") + (allChannels ? "" : "resetchannels ")

@@ -3,6 +3,9 @@ package io.granary.node.acl;
 /** A user. Connections refer to it while they are logged in. A change of its rules applies to all of them at once. */
 public final class User {
 
+    /** The word that begins the line of a user in ACL LIST and in files. */
+    public static final String KEYWORD = "user";
+
     private final String name;
     private volatile UserRules rules;
     private volatile boolean deleted;
@@ -37,6 +40,6 @@ public final class User {
 
     /** The line of ACL LIST. */
     public String text() {
-        return "user " + name + ' ' + rules.text();
+        return KEYWORD + ' ' + name + ' ' + rules.text();
     }
 }

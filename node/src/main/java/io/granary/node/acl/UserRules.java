@@ -2,15 +2,20 @@ package io.granary.node.acl;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of one user at one moment. They are immutable, and a change replaces them as a whole. */
 public final class UserRules {
 
+    static final String ROLE_RULE = "role=";
+
     private final boolean enabled;
     private final boolean nopass;
     private final boolean checksPayloads;
     private final List<String> passwords;
+    private final List<Selector> own;
+    private final List<Role> roles;
     private final List<Selector> selectors;
     private final boolean unrestricted;
 
@@ -21,20 +26,27 @@ public final class UserRules {
      * @param nopass         whether every password works
      * @param checksPayloads whether payloads of RESTORE are checked deeply
      * @param passwords      their SHA-256 in hexadecimal digits
-     * @param selectors      the root selector, then the others
+     * @param own            the root selector, then the others
      */
-    UserRules(boolean enabled, boolean nopass, boolean checksPayloads, List<String> passwords, List<Selector> selectors) {
+    UserRules(boolean enabled, boolean nopass, boolean checksPayloads, List<String> passwords, List<Selector> own, List<Role> roles) {
         this.enabled = enabled;
         this.nopass = nopass;
         this.checksPayloads = checksPayloads;
         this.passwords = List.copyOf(passwords);
-        this.selectors = List.copyOf(selectors);
+        this.own = List.copyOf(own);
+        this.roles = List.copyOf(roles);
+        selectors = List.copyOf(Stream.concat(own.stream(), roles.stream().flatMap(role -> role.selectors().stream())).toList());
         unrestricted = selectors.stream().anyMatch(Selector::unrestricted);
     }
 
     /** The same rules with other passwords. */
     UserRules withPasswords(boolean anyWorks, List<String> hashes) {
-        return new UserRules(enabled, anyWorks, checksPayloads, hashes, selectors);
+        return new UserRules(enabled, anyWorks, checksPayloads, hashes, own, roles);
+    }
+
+    /** The same rules with other roles. */
+    UserRules withRoles(List<Role> others) {
+        return new UserRules(enabled, nopass, checksPayloads, passwords, own, others);
     }
 
     /** Whether new logins are allowed. */
@@ -61,14 +73,22 @@ public final class UserRules {
         return unrestricted;
     }
 
-    /** The permissions that are given to the user directly. */
-    public Selector root() {
-        return selectors.getFirst();
+    /** The selectors that are given to the user directly, the root selector first. */
+    public List<Selector> ownSelectors() {
+        return own;
     }
 
-    /** All selectors, the root selector first. */
-    public List<Selector> selectors() {
+    /** The selectors that decide about a request: the user's own, then those of its roles. */
+    List<Selector> selectors() {
         return selectors;
+    }
+
+    List<Role> roles() {
+        return roles;
+    }
+
+    public List<String> roleNames() {
+        return roles.stream().map(Role::name).toList();
     }
 
     /** Whether a client with this password may log in. */
@@ -91,17 +111,17 @@ public final class UserRules {
     public String text() {
         String known = shown;
         if (known == null) {
-            known = describe();
+            known = String.join(" ", parts());
             shown = known;
         }
         return known;
     }
 
-    private String describe() {
+    /** The parts of {@link #text}: the user's own rules and, if it holds roles, the rule {@code role=}. */
+    public List<String> parts() {
         StringBuilder text = new StringBuilder(String.join(" ", flags())).append(' ');
         passwords.forEach(hash -> text.append('#').append(hash).append(' '));
-        text.append(root().text());
-        selectors.stream().skip(1).forEach(selector -> text.append(" (").append(selector.text()).append(')'));
-        return text.toString();
+        text.append(Selector.text(own));
+        return roles.isEmpty() ? List.of(text.toString()) : List.of(text.toString(), ROLE_RULE + String.join(",", roleNames()));
     }
 }

@@ -6,13 +6,18 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Applies rules, one by one, to those that a user has. */
+/** Applies rules, one by one, to those that a user or a role has. */
 final class UserRulesBuilder {
 
     private final KnownCommands commands;
     private final boolean allChannels;
+    /** Finds the roles that rules name. Null while the rules are those of a role, which has only selectors. */
+    private final @Nullable Function<String, @Nullable Role> knownRoles;
+    private List<Role> roles = List.of();
     private boolean enabled;
     private boolean nopass;
     private boolean checksPayloads = true;
@@ -20,33 +25,67 @@ final class UserRulesBuilder {
     private SelectorRules root;
     private final List<Selector> others = new ArrayList<>();
 
+    private UserRulesBuilder(KnownCommands commands, boolean allChannels, @Nullable Function<String, @Nullable Role> knownRoles) {
+        this.commands = commands;
+        this.allChannels = allChannels;
+        this.knownRoles = knownRoles;
+        root = new SelectorRules(commands, allChannels);
+    }
+
     /**
      * Begins with the rules of a new user, who may do nothing.
      *
      * @param allChannels whether a new selector allows all channels: {@code acl-pubsub-default}
+     * @param roles returns null for a role that does not exist
      */
-    UserRulesBuilder(KnownCommands commands, boolean allChannels) {
-        this.commands = commands;
-        this.allChannels = allChannels;
-        root = new SelectorRules(commands, allChannels);
+    static UserRulesBuilder ofUser(KnownCommands commands, boolean allChannels, Function<String, @Nullable Role> roles) {
+        return new UserRulesBuilder(commands, allChannels, roles);
     }
 
-    /** Begins with these rules. */
-    UserRulesBuilder(KnownCommands commands, boolean allChannels, UserRules rules) {
-        this(commands, allChannels);
+    /** Begins with the rules of a new role, which allows nothing. */
+    static UserRulesBuilder ofRole(KnownCommands commands, boolean allChannels) {
+        return new UserRulesBuilder(commands, allChannels, null);
+    }
+
+    /** Begins with these rules instead. */
+    UserRulesBuilder from(UserRules rules) {
         enabled = rules.enabled();
         nopass = rules.nopass();
         checksPayloads = rules.checksPayloads();
         passwords.addAll(rules.passwords());
-        root = new SelectorRules(commands, rules.root());
-        others.addAll(rules.selectors().subList(1, rules.selectors().size()));
+        roles = rules.roles();
+        return from(rules.ownSelectors());
+    }
+
+    /** Begins with these selectors instead. */
+    UserRulesBuilder from(List<Selector> selectors) {
+        root = new SelectorRules(commands, selectors.getFirst());
+        others.addAll(selectors.subList(1, selectors.size()));
+        return this;
     }
 
     UserRules rules() {
-        List<Selector> selectors = new ArrayList<>(others.size() + 1);
-        selectors.add(root.selector());
-        selectors.addAll(others);
-        return new UserRules(enabled, nopass, checksPayloads, List.copyOf(passwords), selectors);
+        return new UserRules(enabled, nopass, checksPayloads, List.copyOf(passwords), selectors(), roles);
+    }
+
+    Role role(String name) {
+        return new Role(name, selectors());
+    }
+
+    private List<Selector> selectors() {
+        return Stream.concat(Stream.of(root.selector()), others.stream()).toList();
+    }
+
+    /** Applies the arguments of a command or the words of a line. */
+    UserRulesBuilder applyAll(List<String> arguments) throws BadRuleException {
+        for (String rule : joinSelectors(arguments)) {
+            try {
+                apply(rule);
+            } catch (BadRuleException refusal) {
+                throw new BadRuleException(refusal.problem(), rule);
+            }
+        }
+        return this;
     }
 
     /**
@@ -80,7 +119,24 @@ final class UserRulesBuilder {
 
     /** Applies one rule; an empty one changes nothing. */
     void apply(String rule) throws BadRuleException {
-        switch (RuleText.lower(rule)) {
+        String lower = RuleText.lower(rule);
+        if (lower.equals("clearselectors")) {
+            others.clear();
+        } else if (rule.startsWith("(")) {
+            addSelector(rule);
+        } else if (knownRoles != null) {
+            applyToUser(rule, lower, knownRoles);
+        } else if (!rule.isEmpty()) {
+            root.apply(rule);
+        }
+    }
+
+    private void applyToUser(String rule, String lower, Function<String, @Nullable Role> known) throws BadRuleException {
+        if (lower.startsWith(UserRules.ROLE_RULE)) {
+            roles = named(rule.substring(UserRules.ROLE_RULE.length()), known);
+            return;
+        }
+        switch (lower) {
             case "" -> { }
             case "on" -> enabled = true;
             case "off" -> enabled = false;
@@ -88,10 +144,22 @@ final class UserRulesBuilder {
             case "skip-sanitize-payload" -> checksPayloads = false;
             case "nopass" -> resetPasswords(true);
             case "resetpass" -> resetPasswords(false);
-            case "clearselectors" -> others.clear();
+            case "resetroles" -> roles = List.of();
             case "reset" -> reset();
             default -> applyOther(rule);
         }
+    }
+
+    private static List<Role> named(String list, Function<String, @Nullable Role> known) throws BadRuleException {
+        List<Role> found = new ArrayList<>();
+        for (String name : new LinkedHashSet<>(List.of(list.split(",", -1)))) {
+            Role role = Role.nameError(name) == null ? known.apply(name) : null;
+            if (role == null) {
+                throw new BadRuleException(name.isEmpty() ? Problem.SYNTAX : Problem.UNKNOWN_ROLE);
+            }
+            found.add(role);
+        }
+        return found;
     }
 
     private void resetPasswords(boolean anyWorks) {
@@ -103,6 +171,7 @@ final class UserRulesBuilder {
         resetPasswords(false);
         enabled = false;
         checksPayloads = true;
+        roles = List.of();
         others.clear();
         root = new SelectorRules(commands, allChannels);
     }
@@ -114,7 +183,6 @@ final class UserRulesBuilder {
             case '#' -> addPassword(requireHash(value));
             case '<' -> removePassword(PasswordHash.of(value));
             case '!' -> removePassword(requireHash(value));
-            case '(' -> addSelector(rule);
             default -> root.apply(rule);
         }
     }

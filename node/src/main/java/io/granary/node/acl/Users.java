@@ -4,20 +4,29 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All users of a node. Any thread may read them. Changes run one after the other, and each takes effect completely or not at
+ * All users and roles of a node. Any thread may read them. Changes run one after the other, and each takes effect completely or not at
  * all.
+ *
+ * <p>The rules of a user contain its roles, so that a check needs no lookup. A change of a role replaces the rules of all its users.
+ *
+ * <p>Another node can assign a role that this node lacks, or delete one that a user holds here. Such a role allows nothing, and is listed
+ * while a user holds it. So each list of this node can be loaded again.
  */
 public final class Users {
 
@@ -32,6 +41,8 @@ public final class Users {
     private final BooleanSupplier allChannels;
     /** In the order of their bytes. */
     private final Map<String, User> byName = new ConcurrentSkipListMap<>();
+    /** The defined roles by their names. Guarded by this object. */
+    private final Map<String, Role> roles = new HashMap<>();
     /** The passwords that files have named in plain text, by their hashes. */
     private final Map<String, String> declaredPasswords = new ConcurrentHashMap<>();
     private final AclLog log;
@@ -67,26 +78,20 @@ public final class Users {
 
     private UserRules fullRights() {
         try {
-            return applied(newRules(), FULL_RIGHTS);
+            return newRules(_ -> null).applyAll(FULL_RIGHTS).rules();
         } catch (BadRuleException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** The rules of a new user, who may do nothing so far. They come from a file or another node. */
-    UserRulesBuilder newRules() {
-        return new UserRulesBuilder(commandsOfOthers, allChannels.getAsBoolean());
+    UserRulesBuilder newRules(Function<String, @Nullable Role> known) {
+        return UserRulesBuilder.ofUser(commandsOfOthers, allChannels.getAsBoolean(), known);
     }
 
-    private static UserRules applied(UserRulesBuilder rules, List<String> arguments) throws BadRuleException {
-        for (String rule : UserRulesBuilder.joinSelectors(arguments)) {
-            try {
-                rules.apply(rule);
-            } catch (BadRuleException refusal) {
-                throw new BadRuleException(refusal.problem(), rule);
-            }
-        }
-        return rules.rules();
+    /** As {@link #newRules}, for a role. */
+    UserRulesBuilder newRole() {
+        return UserRulesBuilder.ofRole(commandsOfOthers, allChannels.getAsBoolean());
     }
 
     /** What was denied to users. */
@@ -131,16 +136,22 @@ public final class Users {
      */
     public synchronized void set(String name, List<String> arguments) throws BadRuleException {
         User user = byName.get(name);
+        UserRulesBuilder rules = UserRulesBuilder.ofUser(commands, allChannels.getAsBoolean(), roles::get);
+        put(name, (user == null ? rules : rules.from(user.rules())).applyAll(arguments).rules());
+    }
+
+    private void put(String name, UserRules rules) {
+        User user = byName.get(name);
         if (user == null) {
-            byName.put(name, new User(name, applied(new UserRulesBuilder(commands, allChannels.getAsBoolean()), arguments)));
+            byName.put(name, new User(name, rules));
         } else {
-            change(user, applied(new UserRulesBuilder(commands, allChannels.getAsBoolean(), user.rules()), arguments));
+            change(user, rules);
         }
     }
 
     /** Replaces all rules of a user. Creates the user if it does not exist. */
     public synchronized void declare(String name, List<String> rules) throws BadRuleException {
-        UserRules declared = applied(newRules(), rules);
+        UserRules declared = newRules(roles::get).applyAll(rules).rules();
         byName.computeIfAbsent(name, _ -> new User(name, declared)).rules(declared);
         notePasswords(rules);
     }
@@ -163,24 +174,83 @@ public final class Users {
      * @throws BadRuleException if one of the rules is invalid; nothing has changed then
      */
     public synchronized void replace(String name, String rules) throws BadRuleException {
-        UserRules replacing = applied(newRules(), List.of(rules.split(" ")));
-        User user = byName.get(name);
-        if (user == null) {
-            byName.put(name, new User(name, replacing));
-        } else {
-            change(user, replacing);
+        put(name, newRules(this::definedOrEmpty).applyAll(List.of(rules.split(" "))).rules());
+    }
+
+    private Role definedOrEmpty(String name) {
+        Role role = roles.get(name);
+        return role != null ? role : UserRulesBuilder.ofRole(commands, false).role(name);
+    }
+
+    /** All roles by their names. */
+    public synchronized SortedMap<String, Role> roles() {
+        SortedMap<String, Role> all = new TreeMap<>(roles);
+        byName.values().forEach(user -> user.rules().roles().forEach(role -> all.putIfAbsent(role.name(), role)));
+        return all;
+    }
+
+    /** The defined role of this name; null if there is none. */
+    public synchronized @Nullable Role definedRole(String name) {
+        return roles.get(name);
+    }
+
+    /** The names of the users that hold a role. */
+    public List<String> holders(String role) {
+        return all().stream().filter(user -> user.rules().roleNames().contains(role)).map(User::name).toList();
+    }
+
+    /**
+     * Applies rules to a role, and so to its users. Creates the role if it does not exist.
+     *
+     * @throws BadRuleException if one of the rules is invalid; nothing has changed then
+     */
+    public synchronized void setRole(String name, List<String> arguments) throws BadRuleException {
+        Role role = roles.get(name);
+        UserRulesBuilder rules = UserRulesBuilder.ofRole(commands, allChannels.getAsBoolean());
+        roles.put(name, (role == null ? rules : rules.from(role.selectors())).applyAll(arguments).role(name));
+        applyRoles();
+    }
+
+    /**
+     * Gives a role exactly these rules of a file or of another node. Its users keep their permissions until {@link #applyRoles}.
+     *
+     * @throws BadRuleException if one of the rules is invalid; nothing has changed then
+     */
+    public synchronized void replaceRole(String name, List<String> rules) throws BadRuleException {
+        roles.put(name, newRole().applyAll(rules).role(name));
+    }
+
+    /** Deletes a role and returns whether it existed. Its users keep their permissions until {@link #applyRoles}. */
+    public synchronized boolean deleteRole(String name) {
+        return roles.remove(name) != null;
+    }
+
+    /** Gives all users the present permissions of their roles. */
+    public synchronized void applyRoles() {
+        for (User user : all()) {
+            List<Role> present = user.rules().roleNames().stream().map(this::definedOrEmpty).toList();
+            if (!present.equals(user.rules().roles())) {
+                change(user, user.rules().withRoles(present));
+            }
         }
+    }
+
+    /** The lines of ACL LIST: the roles, then the users. */
+    public synchronized List<String> lines() {
+        return Stream.concat(roles().values().stream().map(Role::text), all().stream().map(User::text)).toList();
     }
 
     /** Tells an operator which rules take away commands or categories that this version does not have: one of them may be a mistake. */
     public void tellRulesWithoutEffect(Consumer<String> log) {
-        for (User user : all()) {
-            List<String> unknown = user.rules().selectors().stream().flatMap(selector -> selector.commands().rules().stream())
-                    .filter(rule -> rule.charAt(0) == '-' && !commands.has(rule.substring(1))).toList();
-            if (!unknown.isEmpty()) {
-                log.accept("These rules of the user '" + user.name() + "' take away commands that do not exist here: "
-                        + String.join(" ", unknown));
-            }
+        roles().forEach((name, role) -> tellRulesWithoutEffect("role '" + name + "'", role.selectors(), log));
+        all().forEach(user -> tellRulesWithoutEffect("user '" + user.name() + "'", user.rules().ownSelectors(), log));
+    }
+
+    private void tellRulesWithoutEffect(String owner, List<Selector> selectors, Consumer<String> log) {
+        List<String> unknown = selectors.stream().flatMap(selector -> selector.commands().rules().stream())
+                .filter(rule -> rule.charAt(0) == '-' && !commands.has(rule.substring(1))).toList();
+        if (!unknown.isEmpty()) {
+            log.accept("These rules of the " + owner + " take away commands that do not exist here: " + String.join(" ", unknown));
         }
     }
 
@@ -226,7 +296,7 @@ public final class Users {
         if (user == null) {
             return false;
         }
-        user.delete(newRules().rules());
+        user.delete(newRules(_ -> null).rules());
         if (listener != null) {
             listener.deleted(user);
         }
@@ -234,19 +304,14 @@ public final class Users {
     }
 
     /**
-     * Replaces all users. Users that are missing in the new set are deleted. If the default user is missing, it gets full
+     * Replaces all users and roles. Those that are missing in the new sets are deleted. If the default user is missing, it gets full
      * rights.
      */
-    public synchronized void replaceAll(Map<String, UserRules> loaded) {
+    synchronized void replaceAll(Map<String, UserRules> loaded, Map<String, Role> loadedRoles) {
+        roles.clear();
+        roles.putAll(loadedRoles);
         List.copyOf(byName.keySet()).stream().filter(name -> !loaded.containsKey(name)).forEach(this::delete);
         change(defaultUser, loaded.getOrDefault(DEFAULT, fullRights()));
-        loaded.forEach((name, rules) -> {
-            User user = byName.get(name);
-            if (user == null) {
-                byName.put(name, new User(name, rules));
-            } else if (user != defaultUser) {
-                change(user, rules);
-            }
-        });
+        loaded.forEach(this::put);
     }
 }

@@ -24,7 +24,7 @@ final class ConfigReader {
     /** Directives that this class reads itself. */
     private static final Set<String> SPECIAL = Set.of(
             "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands", "include", "rename-command", "user",
-            "source", "loadmodule", "sentinel");
+            "role", "source", "loadmodule", "sentinel");
 
     private final Configuration configuration;
     private final ConfigInput input;
@@ -223,7 +223,7 @@ final class ConfigReader {
             case "list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands" -> values.size() == 1;
             case "include" -> values.size() == 1 && include(values.getFirst());
             case "rename-command" -> values.size() == 2 && configuration.rename(values.get(0), values.get(1));
-            case "user" -> !values.isEmpty() && configuration.users().declare(values);
+            case "user", "role" -> !values.isEmpty() && configuration.users().declare(name, values);
             case "source" -> configuration.sources().declare(values);
             case "loadmodule" -> new ModuleLines(configuration).load(values);
             case "sentinel" -> !values.isEmpty() && refuse("sentinel directive while not in sentinel mode");

@@ -6,23 +6,29 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The lines {@code user name rules} of a configuration. This class does not interpret the rules; access control does. */
+/** The lines {@code user name rules} and {@code role name rules} of a configuration. Access control interprets the rules. */
 public final class DeclaredUsers {
 
     private final Map<String, List<String>> rules = new LinkedHashMap<>();
+    private final Map<String, List<String>> roles = new LinkedHashMap<>();
     private @Nullable Supplier<List<String>> current;
     /** The lines for the users that the file declares, as far as this node knows. */
     private volatile List<String> saved = List.of();
 
     DeclaredUsers() {}
 
-    /** Takes the words after {@code user}; always true, for the reader's table. */
-    boolean declare(List<String> words) throws BadValueException {
-        if (rules.putIfAbsent(words.getFirst(), List.copyOf(words.subList(1, words.size()))) != null) {
-            throw new BadValueException("Error in user declaration '" + words.getFirst()
-                    + "': Duplicate user found. A user can only be defined once in config files");
+    /** Takes the words after {@code user} or {@code role}; always true, for the reader's table. */
+    boolean declare(String keyword, List<String> words) throws BadValueException {
+        if ((keyword.equals("role") ? roles : rules).putIfAbsent(words.getFirst(), List.copyOf(words.subList(1, words.size()))) != null) {
+            throw new BadValueException("Error in " + keyword + " declaration '" + words.getFirst() + "': Duplicate " + keyword
+                    + " found. A " + keyword + " can only be defined once in config files");
         }
         return true;
+    }
+
+    /** The rules by the name of the role. */
+    public Map<String, List<String>> roles() {
+        return roles;
     }
 
     /** The rules by the name of the user, in the order of the lines. */

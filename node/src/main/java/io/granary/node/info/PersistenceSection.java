@@ -8,6 +8,7 @@ import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
+import java.util.function.LongSupplier;
 
 /** {@code # Persistence}: the state of loading, snapshots and the append-only file. Granary saves without a fork. */
 public final class PersistenceSection implements InfoSection {
@@ -16,11 +17,17 @@ public final class PersistenceSection implements InfoSection {
     private final AppendOnlyFile appendOnlyFile;
     private final NodeCondition condition;
     private final LongSetting lastBackup;
+    private final LongSupplier roles;
     private final Clock clock;
 
-    /** @param lastBackup when the last backup was taken, in Unix seconds; 0 for never */
+    /**
+     * @param lastBackup when the last backup was taken, in Unix seconds; 0 for never
+     * @param roles the number of ACL roles in memory or in files. Like codecs, they prevent a downgrade
+     */
     public PersistenceSection(
-            Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock) {
+            Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, LongSupplier roles,
+            Clock clock) {
+        this.roles = roles;
         this.persistence = persistence;
         this.appendOnlyFile = appendOnlyFile;
         this.condition = condition;
@@ -69,6 +76,10 @@ public final class PersistenceSection implements InfoSection {
         String codecs = persistence.snapshots().codecs().inUse();
         if (!codecs.isEmpty()) {
             out.field("codecs_in_use", codecs);
+        }
+        long roleCount = roles.getAsLong();
+        if (roleCount > 0) {
+            out.field("acl_roles_in_use", roleCount);
         }
         out.field("last_backup_time", lastBackup.value());
         if (loading || now.loadingBeside()) {

@@ -1,6 +1,7 @@
 package io.granary.node.shared;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.acl.AclName;
 import io.granary.node.acl.Users;
 import io.granary.node.cluster.Cluster;
 import io.granary.node.condition.NodeCondition;
@@ -77,9 +78,8 @@ public final class Agreement implements AutoCloseable {
         this.log = log;
         this.faults = faults;
         thread = faults.threads().unstarted("shared-state", this::run);
-        TravellingNames names = new TravellingNames(configuration, condition);
-        this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
-                || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), names, log);
+        TravellingNames names = new TravellingNames(configuration, users, condition);
+        this.users = new SharedUsers(sharing, users, name -> isNeeded(name, configuration, names), names, log);
         settings = new SharedSettings(sharing, configuration, this.users, names, condition::awaitsData, log);
         libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
         scripting.onChange(libraries);
@@ -98,6 +98,13 @@ public final class Agreement implements AutoCloseable {
         cluster.onReset(this::leftCluster);
         sharing.onNeed(this::begin);
         configuration.text("cluster-shared").onChange(this::begin);
+    }
+
+    /** Whether the files of this node may declare a user or role, or the nodes log in with it. */
+    private static boolean isNeeded(AclName name, Configuration configuration, TravellingNames names) {
+        return !configuration.text("aclfile").isEmpty() || (name.isRole()
+                ? configuration.users().roles().containsKey(name.name()) || names.isRoleOfSite(name.name())
+                : configuration.users().rules().containsKey(name.name()) || Login.of(configuration).name().equals(name.name()));
     }
 
     /** Starts the thread if the node shares anything and has loaded its data. */

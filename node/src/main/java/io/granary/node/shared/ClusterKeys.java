@@ -137,6 +137,7 @@ final class ClusterKeys {
     SharedDocument passwords(SharedDocument document) {
         List<String> names = List.of(Users.DEFAULT, Login.of(configuration).name());
         return document.only(entry -> (entry.kind().equals(SharedKind.USER.word()) && names.contains(entry.name()))
+                || (entry.kind().equals(SharedKind.ROLE.word()) && users.holders(entry.name()).stream().anyMatch(names::contains))
                 || (entry.kind().equals(SharedKind.SETTING.word()) && LOGIN_SETTINGS.contains(entry.name())));
     }
 }

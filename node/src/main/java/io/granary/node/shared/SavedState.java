@@ -1,5 +1,6 @@
 package io.granary.node.shared;
 
+import io.granary.node.acl.AclName;
 import io.granary.node.process.StartFailure;
 import io.granary.persistence.disk.FileDisk;
 import java.io.IOException;
@@ -20,8 +21,8 @@ public final class SavedState {
     /** The state of a cluster in which nothing was changed. */
     public static final SavedState EMPTY = new SavedState(SharedDocument.EMPTY);
 
-    private static final Set<SharedKind> SAVED =
-            Set.of(SharedKind.USER, SharedKind.INDEX, SharedKind.ALIAS, SharedKind.SYNONYMS, SharedKind.DICTIONARY);
+    private static final Set<SharedKind> SAVED = Set.of(
+            SharedKind.USER, SharedKind.ROLE, SharedKind.INDEX, SharedKind.ALIAS, SharedKind.SYNONYMS, SharedKind.DICTIONARY);
 
     /** What protects the cluster, and when it was backed up, does not come from a backup. */
     private static final Set<String> NOT_SAVED = Set.of("protected-mode", "protected-peers", "last-backup");
@@ -90,6 +91,11 @@ public final class SavedState {
         return contents(SharedKind.USER);
     }
 
+    /** The rules of the roles, likewise. */
+    public Map<String, String> roles() {
+        return contents(SharedKind.ROLE);
+    }
+
     /** The values of the settings, as CONFIG GET shows them. */
     public Map<String, String> settings() {
         return contents(SharedKind.SETTING);
@@ -117,13 +123,13 @@ public final class SavedState {
 
     private Map<String, String> contents(SharedKind kind) {
         Map<String, String> contents = new TreeMap<>();
-        document.contents(kind).forEach((name, content) -> contents.put(name, content.getFirst()));
+        document.contents(kind).forEach((name, content) -> contents.put(name, String.join(" ", content)));
         return contents;
     }
 
-    /** Whether a user was changed or deleted in the cluster. */
-    public boolean hasChangedUser(String name) {
-        return document.find(SharedKind.USER, name) != null;
+    /** Whether a user or role was changed or deleted in the cluster. */
+    public boolean hasChanged(AclName name) {
+        return document.find(SharedKind.of(name), name.name()) != null;
     }
 
     /** Whether a setting was changed in the cluster. */

@@ -1,11 +1,13 @@
 package io.granary.node.shared;
 
+import io.granary.node.acl.AclName;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** The kinds of entries that this version applies. */
 enum SharedKind {
     USER("user", "users"),
+    ROLE("role", "users"),
     LIBRARY("library", "functions"),
     SETTING("setting", "settings"),
     /** Which server the cluster follows. All nodes have to agree on it, so no setting turns it off alone. */
@@ -32,6 +34,10 @@ enum SharedKind {
     /** The kind with a name in a document; null for one of a later version. */
     static @Nullable SharedKind of(String word) {
         return Arrays.stream(values()).filter(kind -> kind.word.equals(word)).findFirst().orElse(null);
+    }
+
+    static SharedKind of(AclName name) {
+        return name.isRole() ? ROLE : USER;
     }
 
     /** The name in a document. */

@@ -23,9 +23,11 @@ final class TravellingNames {
             "stream-info-all-fields", "compression");
 
     private final Configuration configuration;
+    private final Users users;
     private final NodeCondition condition;
 
-    TravellingNames(Configuration configuration, NodeCondition condition) {
+    TravellingNames(Configuration configuration, Users users, NodeCondition condition) {
+        this.users = users;
         this.configuration = configuration;
         this.condition = condition;
     }
@@ -35,15 +37,25 @@ final class TravellingNames {
         return switch (kind) {
             case USER -> !name.equals(Users.DEFAULT) && !name.equals(SharedUsers.PAIR) && !name.equals(Login.of(configuration).name());
             case SETTING -> SETTINGS.contains(name);
-            case LIBRARY, INDEX, ALIAS, SYNONYMS, DICTIONARY -> true;
+            case ROLE, LIBRARY, INDEX, ALIAS, SYNONYMS, DICTIONARY -> true;
             case FOLLOWING, PROMISE, VERSIONS -> false;
         };
+    }
+
+    /** Whether a standby keeps its own version of an entry that travels: a role of a user that does not. */
+    boolean isKept(SharedKind kind, String name) {
+        return kind == SharedKind.ROLE && isRoleOfSite(name);
+    }
+
+    /** Whether a user that belongs to this site holds the role. */
+    boolean isRoleOfSite(String role) {
+        return users.holders(role).stream().anyMatch(user -> !contain(SharedKind.USER, user));
     }
 
     /** Refuses the change of a client that the active site would undo a moment later. */
     void requireOwn(NodeCall call, SharedKind kind, Collection<String> names) {
         CommandException refusal = condition.refusalBySite();
-        if (refusal != null && !call.caller().trusted() && names.stream().anyMatch(name -> contain(kind, name))) {
+        if (refusal != null && !call.caller().trusted() && names.stream().anyMatch(name -> contain(kind, name) && !isKept(kind, name))) {
             throw refusal;
         }
     }

@@ -122,7 +122,8 @@ public final class TravellingState {
     /** The entries that travel: those of a document, and what this node has beside them. */
     private SharedDocument present(SharedDocument document) {
         List<SharedEntry> all = new ArrayList<>();
-        users.all().forEach(user -> all.add(ofFiles(SharedKind.USER, user.name(), user.rules().text())));
+        users.all().forEach(user -> all.add(new SharedEntry(SharedKind.USER.word(), user.name(), OF_FILES, user.rules().parts())));
+        users.roles().forEach((name, role) -> all.add(ofFiles(SharedKind.ROLE, name, role.rules())));
         TravellingNames.SETTINGS.forEach(
                 name -> all.add(ofFiles(SharedKind.SETTING, name, Objects.requireNonNull(configuration.rawValue(name)))));
         for (String library : functions.names()) {
@@ -186,12 +187,12 @@ public final class TravellingState {
         List<SharedEntry> changes = new ArrayList<>();
         for (SharedKind kind : SharedKind.values()) {
             for (SharedEntry entry : theirs.entries(kind)) {
-                if (travels(entry) && !matches(kind, entry, mine.find(kind, entry.name()))) {
+                if (travels(entry) && !names.isKept(kind, entry.name()) && !matches(kind, entry, mine.find(kind, entry.name()))) {
                     changes.add(entry);
                 }
             }
             for (SharedEntry entry : mine.entries(kind)) {
-                if (!theirs.has(entry) && isSurplus(kind, entry)) {
+                if (!theirs.has(entry) && !names.isKept(kind, entry.name()) && isSurplus(kind, entry)) {
                     changes.add(new SharedEntry(entry.kind(), entry.name(), OF_FILES, List.of()));
                 }
             }
@@ -211,9 +212,11 @@ public final class TravellingState {
     }
 
     /**
-     * Whether an entry that the active site lacks has to go. The users in the files of this site stay, as do settings of a later version.
+     * Whether an entry that the active site lacks has to go. The users and roles in the files of this site stay, as do settings of a
+     * later version.
      */
     private static boolean isSurplus(SharedKind kind, SharedEntry own) {
-        return !own.isDeleted() && kind != SharedKind.SETTING && !(kind == SharedKind.USER && own.stamp().equals(OF_FILES));
+        boolean ofAcl = kind == SharedKind.USER || kind == SharedKind.ROLE;
+        return !own.isDeleted() && kind != SharedKind.SETTING && !(ofAcl && own.stamp().equals(OF_FILES));
     }
 }

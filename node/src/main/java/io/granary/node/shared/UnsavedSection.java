@@ -8,7 +8,8 @@ import java.util.stream.Collectors;
 
 /**
  * {@code INFO unsaved}: the settings and users that a restart would lose. They were changed while the node ran, and are neither in its
- * files nor in the state that the cluster shares. Users are only counted, because INFO needs fewer rights than ACL USERS.
+ * files nor in the state that the cluster shares. Users and roles are only counted, because INFO needs fewer rights
+ * than ACL LIST.
  */
 public record UnsavedSection(Configuration configuration, AccessControl access, Agreement agreement) implements InfoSection {
 

@@ -55,6 +55,18 @@ class AccessControlTest {
     }
 
     @Test
+    void rolesAreRewrittenWithTheirUsers() throws Exception {
+        Files.writeString(file, "user ann on role=old\nrole old +get\n");
+        Users users = read();
+        users.setRole("new", List.of("~\"*", "(+set", "~b)"));
+        users.set("ann", List.of("role=new"));
+        users.deleteRole("old");
+        configuration.rewrite();
+        assertThat(Files.readString(file)).startsWith("role new").doesNotContain("old");
+        assertThat(read().lines()).isEqualTo(users.lines());
+    }
+
+    @Test
     void linesOfUnchangedUsersStayAsTheyAre() throws Exception {
         String text = "user ann on >secret ~a +@all\n";
         Files.writeString(file, text);

@@ -29,8 +29,8 @@ final class ConfigurationReference {
 
             `source` defines a backing store for [read-through and write-behind](../features/read-through-write-behind.md).
             `rename-command` renames a command, or disables it with `""`. `user name rule ...` declares a user with `ACL SETUSER`
-            rules. Declare users either this way or in the `aclfile`, but not both; either takes precedence over `requirepass`. The
-            `sentinel` directive is rejected.
+            rules, and `role name rule ...` a role. Declare them either this way or in the `aclfile`, but not both; either
+            takes precedence over `requirepass`. The `sentinel` directive is rejected.
 
             JSON, search, Bloom filters and vector sets are built in, so `loadmodule` lines for them are ignored. So are those for
             time series and Gears, which Granary does not support. Any other module is an error. Module settings (`search-*`,

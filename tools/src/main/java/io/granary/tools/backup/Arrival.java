@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import io.granary.node.acl.AclName;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -73,18 +74,18 @@ public final class Arrival {
      *
      * @param source the node that has the present ones
      */
-    List<String> awaitShared(Collection<Address> nodes, Address source, Set<String> users, Set<String> settings) throws IOException {
+    List<String> awaitShared(Collection<Address> nodes, Address source, Set<AclName> users, Set<String> settings) throws IOException {
         List<String> wanted = values(source, users, settings);
         return late("the restored users and settings", nodes, node -> wanted.equals(values(node, users, settings)) || !shares(node));
     }
 
-    /** The rules of users, and the values of settings. */
-    private List<String> values(Address node, Set<String> users, Set<String> settings) throws IOException {
+    /** The rules of users and roles, and the values of settings. */
+    private List<String> values(Address node, Set<AclName> users, Set<String> settings) throws IOException {
         List<String> values = new ArrayList<>();
         try (Connection connection = Connection.open(node, access)) {
             if (!users.isEmpty()) {
                 connection.call("ACL", "LIST").items().stream().map(Frame::text)
-                        .filter(line -> users.contains(line.split(" ", 3)[1])).forEach(values::add);
+                        .filter(line -> users.contains(AclName.ofLine(line))).forEach(values::add);
             }
             for (String setting : settings) {
                 connection.call("CONFIG", "GET", setting).items().forEach(word -> values.add(word.text()));

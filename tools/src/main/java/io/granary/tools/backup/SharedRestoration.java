@@ -1,6 +1,8 @@
 package io.granary.tools.backup;
 
 import io.granary.modules.search.schema.VamanaOptions;
+import io.granary.node.acl.AclName;
+import io.granary.node.acl.Role;
 import io.granary.node.acl.Users;
 import io.granary.node.shared.SavedState;
 import io.granary.node.shared.SharedValue;
@@ -29,18 +31,19 @@ import java.util.TreeSet;
  * Gives a cluster the users, settings and search indexes of a backup, with the commands that an operator would use on one node. The nodes
  * share the changes. Users that can log in to the cluster already stay as they are, and so do settings that were changed there, unless the
  * operator allows to replace them. The user with which the nodes log in to each other always stays, and so does the user of this
- * connection: otherwise a restoration could lock out both.
+ * connection, with their roles: otherwise a restoration could lock out both.
  */
 public final class SharedRestoration {
 
-    private static final String USER = "user ";
+    /** The rule {@code reset} is only for users. */
+    private static final String RESET_OF_ROLE = "clearselectors resetkeys resetchannels alldbs -@all";
     private static final String SETTING = "setting ";
     private static final String INDEX = "index ";
 
     private final SavedState saved;
     private final boolean replace;
     private final int standaloneServer;
-    private final Set<String> users = new HashSet<>();
+    private final Set<AclName> users = new HashSet<>();
     private final Set<String> settings = new TreeSet<>();
     private final List<String> restored = new ArrayList<>();
     private final List<String> present = new ArrayList<>();
@@ -67,7 +70,7 @@ public final class SharedRestoration {
         SavedState known = reading.state();
         Address node = reading.source();
         if (known == null || node == null) {
-            if (!saved.users().isEmpty() || !saved.settings().isEmpty()) {
+            if (hasUsers() || !saved.settings().isEmpty()) {
                 problems.add("the users and settings of the backup are not restored: "
                         + (reading.problem() == null ? "the nodes of this cluster do not share them (cluster-shared)" : reading.problem()));
             }
@@ -77,7 +80,7 @@ public final class SharedRestoration {
             Set<String> parts = Set.of(value(connection, "cluster-shared").split(" "));
             if (parts.contains("users")) {
                 restoreUsers(connection, known, access);
-            } else if (!saved.users().isEmpty()) {
+            } else if (hasUsers()) {
                 problems.add("the users of the backup are not restored: the nodes of this cluster do not share theirs (cluster-shared)");
             }
             if (parts.contains("settings")) {
@@ -143,29 +146,41 @@ public final class SharedRestoration {
         }
     }
 
+    private boolean hasUsers() {
+        return !saved.users().isEmpty() || !saved.roles().isEmpty();
+    }
+
+    /** Roles come first, because a user can only be given one that exists. */
     private void restoreUsers(Connection connection, SavedState known, Access access) throws IOException {
-        Map<String, String> there = new HashMap<>();
+        Map<AclName, String> there = new HashMap<>();
         for (Frame line : connection.call("ACL", "LIST").items()) {
-            String[] words = line.text().split(" ", 3);
-            there.put(words[1], words[2]);
+            there.put(AclName.ofLine(line.text()), line.text().split(" ", 3)[2]);
         }
-        Set<String> needed = logins(connection, access);
-        for (Map.Entry<String, String> user : saved.users().entrySet()) {
-            String name = user.getKey();
-            if (user.getValue().equals(there.get(name))) {
+        Set<AclName> needed = new HashSet<>();
+        for (String login : logins(connection, access)) {
+            needed.add(AclName.ofUser(login));
+            Role.namesIn(there.getOrDefault(AclName.ofUser(login), "")).forEach(role -> needed.add(AclName.ofRole(role)));
+        }
+        Map<AclName, String> wanted = new LinkedHashMap<>();
+        saved.roles().forEach((name, rules) -> wanted.put(AclName.ofRole(name), rules));
+        saved.users().forEach((name, rules) -> wanted.put(AclName.ofUser(name), rules));
+        for (Map.Entry<AclName, String> entry : wanted.entrySet()) {
+            AclName name = entry.getKey();
+            String item = name.keyword() + " " + ShownName.of(name.name());
+            if (entry.getValue().equals(there.get(name))) {
                 continue;
             }
             if (needed.contains(name)) {
-                logins.add(ShownName.of(name));
-            } else if (!replace && (there.containsKey(name) || known.hasChangedUser(name))) {
-                present.add(USER + ShownName.of(name));
+                logins.add(item);
+            } else if (!replace && (there.containsKey(name) || known.hasChanged(name))) {
+                present.add(item);
             } else {
-                List<Object> command = new ArrayList<>(List.of("ACL", "SETUSER", bytes(name), "reset"));
-                for (String rule : user.getValue().split(" ")) {
+                List<Object> command = new ArrayList<>(List.of("ACL", name.isRole() ? "SETROLE" : "SETUSER", bytes(name.name())));
+                for (String rule : ((name.isRole() ? RESET_OF_ROLE : "reset") + " " + entry.getValue()).split(" ")) {
                     command.add(bytes(rule));
                 }
                 users.add(name);
-                change(connection, USER + ShownName.of(name), command);
+                change(connection, item, command);
             }
         }
     }
@@ -224,7 +239,7 @@ public final class SharedRestoration {
         return present;
     }
 
-    /** The names of the users with which the nodes or this tool log in, if the backup has other rules for them. */
+    /** The users with which the nodes or this tool log in, and their roles, if the backup has other rules for them. */
     public List<String> logins() {
         return logins;
     }

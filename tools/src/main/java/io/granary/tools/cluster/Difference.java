@@ -103,7 +103,7 @@ public record Difference(String item, List<Address> nodes) {
             if (parts.contains("users")) {
                 for (Frame line : connection.call("ACL", "LIST").items()) {
                     String[] words = line.text().split(" ", 3);
-                    items.put("user " + words[1], words[2]);
+                    items.put(words[0] + " " + words[1], words[2]);
                 }
             }
             if (parts.contains("functions")) {

@@ -1,6 +1,8 @@
 package io.granary.tools.following;
 
+import io.granary.node.acl.AclName;
 import io.granary.node.acl.PasswordHash;
+import io.granary.node.acl.User;
 import io.granary.node.shared.SavedState;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
@@ -35,12 +37,13 @@ public final class OperatorLogin {
     /** The words of the user's line in ACL LIST; empty if there is none. */
     private static List<String> rules(String user, Connection site) throws IOException {
         return site.call("ACL", "LIST").items().stream().map(line -> List.of(line.text().split(" ")))
-                .filter(words -> words.get(1).equals(user)).findFirst().orElse(List.of());
+                .filter(words -> words.subList(0, 2).equals(List.of(User.KEYWORD, user))).findFirst().orElse(List.of());
     }
 
     /** A standby keeps a user that only its files declare. */
     private static boolean isShared(String user, Connection site) throws IOException {
-        return site.call("CLUSTER", "SHARED") instanceof Frame.Bulk text && SavedState.parse(text.bytes()).hasChangedUser(user);
+        return site.call("CLUSTER", "SHARED") instanceof Frame.Bulk text
+                && SavedState.parse(text.bytes()).hasChanged(AclName.ofUser(user));
     }
 
     /** @param password null if a certificate has named the user */

@@ -246,7 +246,7 @@ final class RestoreCommand implements Callable<Integer> {
         facts.put("libraries", restoration.libraries());
         facts.put("files", files);
         facts.put("shared", shared.restored());
-        facts.put("kept", Stream.concat(shared.present().stream(), shared.logins().stream().map(user -> "user " + user)).toList());
+        facts.put("kept", Stream.concat(shared.present().stream(), shared.logins().stream()).toList());
         screen.print(facts);
     }
 
@@ -259,7 +259,7 @@ final class RestoreCommand implements Callable<Integer> {
             screen.say("The cluster keeps its own: " + String.join(", ", shared.present()) + "; --replace restores those of the backup");
         }
         if (!shared.logins().isEmpty()) {
-            screen.say("The cluster keeps these users, because its nodes or this command log in with them: "
+            screen.say("The cluster keeps these users and roles, because its nodes or this command log in with them: "
                     + String.join(", ", shared.logins()));
         }
         shared.problems().forEach(screen::warn);

@@ -28,16 +28,16 @@ public final class VersionCheck {
                     + VersionFloor.VERSION + " first, and continue with the tools of that release");
         }
         if (target != null && target.startsWith("0.6.")) {
-            requireNoCodecs(survey, "");
+            requireReadableByLastRelease(survey, "");
         }
     }
 
     /** An operator who names no version may have installed one that cannot read the files. */
     public static void requireRestartableByAnyVersion(Survey survey) throws ClusterUnhealthy {
-        requireNoCodecs(survey, "Name the installed version with --to-version. ");
+        requireReadableByLastRelease(survey, "Name the installed version with --to-version. ");
     }
 
-    private static void requireNoCodecs(Survey survey, String advice) throws ClusterUnhealthy {
+    private static void requireReadableByLastRelease(Survey survey, String advice) throws ClusterUnhealthy {
         for (NodeReport node : survey.answering()) {
             String codecs = node.info().text("codecs_in_use");
             if (!codecs.isEmpty()) {
@@ -45,6 +45,11 @@ public final class VersionCheck {
                         + "To downgrade, remove rdbcompression and repl-compression from the configuration files, run "
                         + survey.command("call", "CONFIG SET rdbcompression yes repl-compression no")
                         + ", and replace the files with BGSAVE and, with appendonly yes, BGREWRITEAOF");
+            }
+            if (node.info().number("acl_roles_in_use") > 0) {
+                throw new ClusterUnhealthy(node.address() + " has ACL roles, which 0.6.0 does not know. " + advice
+                        + "To downgrade, give the users these permissions directly, remove the roles with the rule resetroles and "
+                        + "ACL DELROLE, and update the files that declare them with ACL SAVE or CONFIG REWRITE");
             }
         }
     }

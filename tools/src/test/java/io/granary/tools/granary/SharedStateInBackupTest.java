@@ -73,6 +73,20 @@ class SharedStateInBackupTest extends EmbeddedStories {
     }
 
     @Test
+    void rolesComeBackBeforeTheirUsers() throws IOException {
+        tell(0, "ACL", "SETROLE", "shop", "~a:*", "+get");
+        tell(0, "ACL", "SETUSER", "shop", "role=shop");
+        Run.expecting(0, "backup", any, folder.resolve("roles").toString());
+        String rules = users();
+        replaceCluster();
+        tell(0, "ACL", "SETROLE", "shop", "~*", "&*", "db=0", "+@all", "(+set)");
+
+        assertThat(Run.expecting(0, "restore", any, folder.resolve("roles").toString(), "--replace").out())
+                .contains("Restored on all nodes: role shop, user shop");
+        assertThat(users()).isEqualTo(rules);
+    }
+
+    @Test
     void allNodesHaveEverythingWhenTheCommandReturns() throws IOException {
         for (int i = 0; i < 200; i++) {
             tell(0, "SET", "key" + i, "x".repeat(100_000));

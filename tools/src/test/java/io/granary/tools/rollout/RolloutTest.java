@@ -137,6 +137,18 @@ class RolloutTest {
     }
 
     @Test
+    void noPodIsDowngradedWhileARoleExists() throws IOException {
+        addPod(true, true);
+        image = "granary:0.6.0";
+        try (Connection node = Connection.open(Address.local(port), ACCESS)) {
+            node.call("ACL", "SETROLE", "reader", "+get");
+            assertThatThrownBy(() -> rollOut(ACCESS, TIMEOUT_MS)).hasMessageContaining("has ACL roles, which 0.6.0 does not know");
+            node.call("ACL", "DELROLE", "reader");
+        }
+        assertThat(rollOut(ACCESS, TIMEOUT_MS)).containsExactly("db-0");
+    }
+
+    @Test
     void noPodIsDowngradedBelowTheVersionFloor() throws IOException {
         addPod(true, true);
         image = "registry:5000/granary:0.5.0@sha256:abc";

@@ -83,6 +83,23 @@ class WhatComesAlongTest extends TwoSites {
     }
 
     @Simulated
+    void rolesArriveExceptThoseOfTheStandbysOwnUsers() {
+        start(new Shape(1, 0), new Shape(1, 0));
+        require(atFirst(eu, "ACL", "SETROLE", "reader", "~*", "+get"));
+        require(atFirst(eu, "ACL", "SETUSER", "shop", "on", "role=reader"));
+        require(atFirst(us, "ACL", "SETROLE", "surplus"));
+        require(atFirst(us, "ACL", "SETROLE", "own"));
+        require(atFirst(us, "ACL", "SETUSER", "default", "role=own"));
+        pair();
+
+        soon(() -> assertThat(atFirst(us, "ACL", "DRYRUN", "shop", "GET", "key")).isEqualTo("OK"));
+        assertThat(atFirst(us, "ACL", "ROLES")).contains("own", "reader").doesNotContain("surplus");
+        assertThat(atFirst(us, "ACL", "SETROLE", "reader", "+set")).startsWith(REFUSAL);
+        require(atFirst(eu, "ACL", "SETROLE", "reader", "-get"));
+        soon(() -> assertThat(atFirst(us, "ACL", "DRYRUN", "shop", "GET", "key")).contains("no permissions"));
+    }
+
+    @Simulated
     void theStandbyAnswersSearches() {
         start(new Shape(1, 0), new Shape(2, 0));
         require(atFirst(eu, "FT.CREATE", "items", "PREFIX", 1, "item:", "SCHEMA", "name", "TEXT"));
