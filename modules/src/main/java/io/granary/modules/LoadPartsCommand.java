@@ -37,7 +37,7 @@ public final class LoadPartsCommand {
     static final List<Command<SlotCall>> TABLE = Command.family(
             Group.GENERIC,
         Command.of(NAME, "key type:string", LoadPartsCommand::load)
-                .doc("8.0.0", "O(N) where N is the length of the value.",
+                .doc("Granary 0.3.0", "O(N) where N is the length of the value.",
                         "Turns a list of parts into a value of another type. Only for the replication stream.")
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)

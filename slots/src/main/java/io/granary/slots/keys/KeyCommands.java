@@ -48,7 +48,7 @@ public final class KeyCommands {
                 .tips("request_policy:multi_shard", "response_policy:agg_sum")
                 .history("3.0.3", "Accepts multiple `key` arguments."),
         Command.of("MOVE", "key db", KeyCommands::move).alsoWith(4)
-                .doc("1.0.0", "O(1)", "Moves a key to another database.")
+                .doc("1.0.0", "O(1)", "Moves a key to another database. A final `REPLACE` overwrites an existing key.")
                 .flags(WRITE, FAST)
                 .keys(RW, ACCESS, UPDATE),
         Command.of("RENAME", "key newkey", KeyCommands::rename)

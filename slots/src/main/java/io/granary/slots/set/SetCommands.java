@@ -44,7 +44,7 @@ public final class SetCommands {
                 .keys(RW, ACCESS, DELETE)
                 .keys(RW, INSERT),
         Command.of("SISMEMBER", "key member", SetCommands::sismember).alsoWith(4)
-                .doc("1.0.0", "O(1)", "Tells whether a set has a member.")
+                .doc("1.0.0", "O(1)", "Tells whether a set has a member. With a final `XX`, a missing key gives -1.")
                 .flags(READONLY, FAST)
                 .keys(RO),
         Command.of("SMISMEMBER", "key member [member ...]", SetCommands::smismember)

@@ -34,7 +34,8 @@ public final class SortedSetRangeCommands {
             Group.SORTED_SET,
         Command.of("ZRANGE", "key start:string stop:string [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]",
                 (SlotCall call) -> reply(call, RangeQuery.zrange(call)))
-                .doc("1.2.0", RANGE_COMPLEXITY, "Returns members of a sorted set within a range of ranks, scores or members.")
+                .doc("1.2.0", RANGE_COMPLEXITY, "Returns members of a sorted set within a range of ranks, scores or members. "
+                        + "With the option `XX`, a missing key gives nil.")
                 .flags(READONLY)
                 .keys(RO, ACCESS)
                 .history("6.2.0", "Added the `REV`, `BYSCORE`, `BYLEX` and `LIMIT` options."),
