@@ -18,7 +18,7 @@
  *   PRIMARY_GIVES_UP    a primary that has started again does not wait for a replica that refuses
  *                       OlderFolderTest#aPrimaryWithoutDataWaitsForAMachineThatBoots
  *   CANDIDATE_GIVES_UP  a candidate does not wait for a sibling that refuses
- *                       SurveyTest#aReplicaWhoseHostRefusesConnectionsMayHaveMore
+ *                       CompletenessCheckTest#aReplicaWhoseHostRefusesConnectionsMayHaveMore
  *   FILES_ARE_TRUSTED   a primary serves at once after an orderly shutdown
  *                       OlderFolderTest#aPrimaryFromASnapshotWaitsForItsAbsentReplica
  *   MEMORY_COUNTS       a write counts before it is on the disk of a replica

@@ -46,9 +46,9 @@ byte node;
 #endif
 
 #ifdef SHORT_RECALL
-#define RECALLS IS_ANSWERED(asked | BIT(node))
+#define HAS_RECOVERED IS_ANSWERED(asked | BIT(node))
 #else
-#define RECALLS IS_ANSWERED(asked)
+#define HAS_RECOVERED IS_ANSWERED(asked)
 #endif
 
 #define MAY_CHANGE (!leaving && view == last && last < CHANGES && IS_ANSWERED(asked))
@@ -86,7 +86,7 @@ init {
             stored = (targetKnows -> stored | asked : stored); leaving = 0; targetKnows = 0
 
         /* a node starts from its first file, and asks the others */
-        :: !IN(asked, node) && RECALLS -> set(stored, TELLS); set(heard[1], view >= 1); set(heard[2], view >= 2)
+        :: !IN(asked, node) && HAS_RECOVERED -> set(stored, TELLS); set(heard[1], view >= 1); set(heard[2], view >= 2)
 
         :: skip
         fi;

@@ -5,20 +5,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of every message: facts about its sender.
+ * The header of every message, which describes its sender.
  *
- * @param currentEpoch the current epoch that the sender knows
+ * @param currentEpoch the current epoch of the sender
  * @param configEpoch the config epoch of the sender, or of its primary if it is a replica
- * @param offset its replication offset
+ * @param offset the replication offset of the sender
  * @param slots the slots that the sender claims; a replica sends those of its primary
- * @param primary the node that the sender replicates, null for a primary
- * @param ip the announced address; if it is empty, the receiver takes the address from which the sender has connected
+ * @param primary the node that the sender replicates; null for a primary
+ * @param ip the announced address; if it is empty, the receiver uses the source address of the connection
  * @param port the client port; with tls-cluster the one for TLS
- * @param secondPort the other client port (TLS or plain), 0 if there is none
+ * @param secondPort the other client port (TLS or plain); 0 if there is none
  * @param flags bits of {@link NodeFlag}, and {@link #READS_SHORT_HEADERS}
- * @param ok whether the cluster serves commands from the sender's point of view
+ * @param ok whether the cluster state of the sender is ok
  * @param messageFlags {@link #PAUSED}, {@link #FORCE_ACK}, {@link #EXTENSIONS}
- * @param stamp data that only Granary nodes send; null from redis-server and Valkey nodes
+ * @param stamp fields that only Granary nodes send; null from Redis and Valkey
  */
 public record BusHeader(
         NodeId sender,
@@ -53,46 +53,48 @@ public record BusHeader(
      * zero in messages of other nodes.
      */
     public static final int READS_PIECES = 1 << 16;
-    /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Redis and Valkey do not. */
-    public static final int TELLS_ALL_OWNERS = 1 << 17;
-    /** The sender gives no votes and no pledges, because its claim changes the set of voters and is not confirmed yet. */
+    /** Before a vote, the sender sends the candidate the epochs and slots of all primaries. Redis and Valkey do not. */
+    public static final int SENDS_ALL_OWNERS = 1 << 17;
+    /** The sender grants no votes and no pledges, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;
 
     /** The sender has {@code cluster-promise}. */
     public static final int HAS_PROMISE = 1 << 19;
-    /** The sender takes no data ({@code cluster-witness}). */
+    /** The sender stores no data ({@code cluster-witness}). */
     public static final int WITNESS = 1 << 22;
     /** The sender understands a {@link VoterList}. Redis and Valkey do not. */
     public static final int COUNTS_NAMED_VOTERS = 1 << 23;
 
-    /** The sender tells a node the owners that it has missed. Redis and Valkey do not. */
+    /** The sender updates a node that has missed slot owners. Redis and Valkey do not. */
     public static final int COMPARES_OWNERS = 1 << 24;
 
-    /** The sender has started again, and does not know yet whether its nodes file is its last one. */
-    public static final int RECALLS = 1 << 25;
+    /** The sender has restarted, and does not know yet whether its nodes file is up to date. */
+    public static final int RECOVERING = 1 << 25;
 
-    /** The sender stores and passes on each {@link InSyncRecord}. Redis and Valkey do not. */
+    /** The sender stores and forwards each {@link InSyncRecord}. Redis and Valkey do not. */
     public static final int STORES_RECORDS = 1 << 26;
 
-    /** The sender keeps its records beside Redis and Valkey. Release 0.6 raises the fence with each of their messages. */
+    /** The sender keeps its records in a cluster with Redis or Valkey. Release 0.6 raises the fence with each of their messages. */
     public static final int KEEPS_RECORDS = 1 << 27;
 
     /**
-     * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a
-     * random number of the process. Two messages with the same {@code boot} are ordered by {@code sequence}.
+     * The fields that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read.
      *
-     * @param answered the sequence number of the ping that this message answers, 0 if it answers none
-     * @param pledgeMs how long the sender pledges not to vote against the receiver, counted from when the sender received the
-     *     ping; 0 to {@link #PLEDGE_LIMIT_MS}
-     * @param standing whether the sender stands for election, or has been elected or replaced and has not stored that yet
+     * @param boot the boot ID: a random number that identifies the sender's process
+     * @param sequence orders the messages with the same boot ID
+     * @param replyTo the sequence number of the ping to which this message replies; 0 if it is no reply
+     * @param pledgeMs how long the sender pledges not to vote against the receiver, from when it received the ping; 0 to
+     *     {@link #PLEDGE_LIMIT_MS}
+     * @param campaigning whether the sender is a candidate, or has been elected or replaced and has not stored that yet
      * @param behind whether the sender is a primary that has lost data and waits for a replica to replace it
-     * @param sure in a ping: the receiver must answer only when its present state is on disk; in the answer: this is so, and
-     *     the sender agrees with all claims in the ping; in a request for votes: the candidate does not take over before its
-     *     primary has paused its writes
+     * @param confirmation in a ping: the receiver must reply only when its current state is on disk; in the reply: it is, and the sender
+     *     agrees with all claims in the ping; in a vote request: the candidate takes over only after its primary has confirmed that its
+     *     writes are paused
      * @param historyEpoch see {@link ReplicationStatus#epoch}
      */
     public record Stamp(
-            long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure, long historyEpoch) {
+            long boot, long sequence, long replyTo, int pledgeMs, boolean campaigning, boolean behind, boolean confirmation,
+                    long historyEpoch) {
 
         public static final int PLEDGE_LIMIT_MS = 0xffff;
 
@@ -102,18 +104,18 @@ public record BusHeader(
             }
         }
 
-        /** A message that is no answer. */
+        /** The stamp of a message that is no reply. */
         public Stamp(long boot, long sequence) {
             this(boot, sequence, 0, 0, false, false, false);
         }
 
-        /** From a node that does not know the epoch of its history. */
-        public Stamp(long boot, long sequence, long answered, int pledgeMs, boolean standing, boolean behind, boolean sure) {
-            this(boot, sequence, answered, pledgeMs, standing, behind, sure, ReplicationStatus.NO_EPOCH);
+        /** The stamp of a node that does not know the epoch of its history. */
+        public Stamp(long boot, long sequence, long replyTo, int pledgeMs, boolean campaigning, boolean behind, boolean confirmation) {
+            this(boot, sequence, replyTo, pledgeMs, campaigning, behind, confirmation, ReplicationStatus.NO_EPOCH);
         }
 
-        public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, pledgeMs, standing, behind, true, historyEpoch);
+        public Stamp asConfirmation() {
+            return new Stamp(boot, sequence, replyTo, pledgeMs, campaigning, behind, true, historyEpoch);
         }
     }
 
@@ -172,11 +174,8 @@ public record BusHeader(
         return primary == null;
     }
 
-    /**
-     * Whether this is a request for votes of a candidate that will replace this primary only after the primary has paused its
-     * writes.
-     */
-    public boolean spares(NodeId node) {
-        return stamp != null && stamp.sure() && node.equals(primary);
+    /** Whether this is the vote request of a candidate that replaces this primary only after the primary has paused its writes. */
+    public boolean awaitsPauseOf(NodeId node) {
+        return stamp != null && stamp.confirmation() && node.equals(primary);
     }
 }

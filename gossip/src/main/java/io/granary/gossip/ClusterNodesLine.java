@@ -8,13 +8,13 @@ import java.util.stream.Stream;
 /**
  * One line of the reply to CLUSTER NODES, from Granary, Redis or Valkey.
  *
- * @param host empty if the answering node does not know it, as may happen with its own
+ * @param host empty if the queried node does not know it, which may be true of its own
  * @param port 0 if the node has none
- * @param busPort -1 if the line does not tell it
+ * @param busPort -1 if the line does not contain it
  * @param hostname the name that the node announces; empty if it has none
  * @param primaryId {@code -} for a primary
- * @param connected whether the answering node has a link to the node
- * @param open the slots that move key by key: {@code [93->-id]} or {@code [93-<-id]}
+ * @param connected whether the queried node has a link to the node
+ * @param open the slots that migrate key by key: {@code [93->-id]} or {@code [93-<-id]}
  */
 public record ClusterNodesLine(
         String id, String host, int port, int busPort, String hostname, Set<String> flags, String primaryId, long configEpoch,
@@ -33,10 +33,10 @@ public record ClusterNodesLine(
         if (fields.length < FIELDS_BEFORE_SLOTS) {
             throw new IllegalArgumentException("not a line of CLUSTER NODES: " + line);
         }
-        String[] places = fields[1].split(",", -1);
-        // fields such as name=value may follow the host name, or stand in its place
-        String hostname = places.length > 1 && !places[1].contains("=") ? places[1] : "";
-        String[] ports = places[0].split("@", -1);
+        String[] addressParts = fields[1].split(",", -1);
+        // fields such as name=value may follow the host name, or replace it
+        String hostname = addressParts.length > 1 && !addressParts[1].contains("=") ? addressParts[1] : "";
+        String[] ports = addressParts[0].split("@", -1);
         int colon = ports[0].lastIndexOf(':');
         List<String> slots = List.of(fields).subList(FIELDS_BEFORE_SLOTS, fields.length);
         return new ClusterNodesLine(fields[0], ports[0].substring(0, Math.max(0, colon)), port(ports[0].substring(colon + 1), 0),
@@ -46,8 +46,8 @@ public record ClusterNodesLine(
                 slots.stream().filter(field -> field.startsWith("[")).toList());
     }
 
-    private static int port(String text, int otherwise) {
-        return text.matches("\\d{1,5}") ? Integer.parseInt(text) : otherwise;
+    private static int port(String text, int fallback) {
+        return text.matches("\\d{1,5}") ? Integer.parseInt(text) : fallback;
     }
 
     /** Whether the node has one of these flags. */

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A group of voters, of which a decision needs more than half. All majorities of the cluster are counted here.
  *
- * @param members the voters that can answer
- * @param seats their number, and that of the voters that are unknown, forgotten or given up
+ * @param members the voters that can reply
+ * @param seats the size of the group, including the voters that are unknown, forgotten or excluded by a forced change
  * @param owners whether the members vote because they own slots, and not because they are named
  */
 public record Electorate<N>(List<N> members, int seats, boolean owners) {
@@ -58,7 +58,7 @@ public record Electorate<N>(List<N> members, int seats, boolean owners) {
         return count(agrees) >= quorum();
     }
 
-    /** The latest time that a majority reaches; 0 if too many seats are empty. */
+    /** The latest time that the values of a majority reach; 0 if too few voters are known. */
     public long majorityUntilMs(ToLongFunction<N> untilMs) {
         long[] endsMs = new long[members.size()];
         for (int i = 0; i < endsMs.length; i++) {

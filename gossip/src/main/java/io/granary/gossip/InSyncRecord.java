@@ -5,11 +5,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters store about the copies of one shard. A term has one primary, which numbers its records.
+ * The in-sync set of one shard, as the voters store it. A term has one primary, which gives its records increasing versions.
  *
  * @param members the nodes that have been in sync, until they are replaced or leave the shard
- * @param set the members of which a majority, including the primary, has each acknowledged write after the floor. It is empty if the
- *     shard has no write quorum any more
+ * @param set the members of which a majority, including the primary, has each acknowledged write after the floor. It is empty if the shard
+ *     no longer has a write quorum
  * @param floor no write after this position was acknowledged without the set
  */
 public record InSyncRecord(String shard, long term, long version, Set<NodeId> members, Set<NodeId> set, LogPosition floor)
@@ -24,7 +24,7 @@ public record InSyncRecord(String shard, long term, long version, Set<NodeId> me
         return other == null || (term == other.term ? version > other.version : term > other.term);
     }
 
-    /** The last record of this term. It proves nothing. */
+    /** The final record of this term, which proves nothing. */
     public InSyncRecord closed() {
         return new InSyncRecord(shard, term, Long.MAX_VALUE, Set.of(), Set.of(), LogPosition.NONE);
     }
@@ -33,7 +33,7 @@ public record InSyncRecord(String shard, long term, long version, Set<NodeId> me
         return set.isEmpty();
     }
 
-    /** Whether a node counts that is only {@link Intact#RESTARTED}. */
+    /** Whether a node that is only {@link Intact#RESTARTED} counts. */
     public boolean trustsFiles() {
         return members.size() > 2;
     }

@@ -4,12 +4,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the state machine tells replication about the in-sync set of this node's shard.
+ * What the state machine reports to replication about the in-sync set of this node's shard.
  *
- * @param latest the latest valid record that this node knows. The voters need not have stored it
- * @param copies what each Granary node of the shard has last said of its data, including this one
- * @param unreachable on a primary, the nodes of the shard that it does not reach on the bus
- * @param marked whether the nodes file may have {@link Intact.Mark#SYNCED}. Then this node must confirm only writes that are on its disk
+ * @param latest the latest valid record that this node knows. The voters may not have stored it yet
+ * @param copies what each Granary node of the shard, including this one, last reported about its data
+ * @param unreachable on a primary, the nodes of the shard that it cannot reach on the bus
+ * @param marked whether the nodes file may contain {@link Intact.Mark#SYNCED}. This node must then confirm only writes that are on its disk
  */
 public record InSyncState(
         @Nullable InSyncRecord latest, Map<NodeId, Intact> copies, Map<NodeId, Unreachable> unreachable, boolean marked, Mandate mandate) {
@@ -17,12 +17,12 @@ public record InSyncState(
     public static final InSyncState NONE = new InSyncState(null, Map.of(), Map.of(), false, Mandate.NONE);
 
     /**
-     * What the state machine allows a primary with a write quorum.
+     * What the state machine permits a primary with a write quorum to do.
      *
-     * @param leads false while this node must acknowledge no write at all
+     * @param leads false while this node must not acknowledge any write
      * @param term the term in which this primary may propose records, or {@link ReplicationStatus#NO_EPOCH}
      * @param stored the last record of this term that a majority of the voters has stored
-     * @param forced whether an operator has given up the unreachable members
+     * @param forced whether an operator has forced the removal of the unreachable members
      */
     public record Mandate(boolean leads, long term, @Nullable InSyncRecord stored, boolean forced) {
 

@@ -2,19 +2,19 @@ package io.granary.gossip;
 
 /** Whether a node still has all writes that it has confirmed to a primary, or acknowledged as one. */
 public enum Intact {
-    /** It may have lost some. */
+    /** It may have lost some of them. */
     NO,
-    /** Its files say so. That is wrong if the data directory was rolled back. */
+    /** It has them according to its files, which is wrong if the data directory was rolled back. */
     RESTARTED,
-    /** Its present process has caught up with the shard. */
+    /** Its current process has caught up with the shard. */
     YES;
 
     /** What the nodes file says about the data files. */
     public enum Mark {
         NONE,
-        /** They are intact after an orderly shutdown. */
+        /** They are intact after a clean shutdown. */
         SAVED,
-        /** They are also intact after a power cut. */
+        /** They are intact even after a power failure. */
         SYNCED
     }
 }

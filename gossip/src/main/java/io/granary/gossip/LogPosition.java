@@ -13,7 +13,7 @@ public record LogPosition(long term, long offset) {
         return term != ReplicationStatus.NO_EPOCH;
     }
 
-    /** Whether the log has no entry. A node with obsolete files tells the offset 1. */
+    /** Whether the log has no entry. A node with obsolete files reports offset 1. */
     public boolean isEmpty() {
         return offset <= 1;
     }

@@ -3,7 +3,7 @@ package io.granary.gossip;
 import io.granary.slots.SlotSet;
 import java.util.List;
 
-/** The extensions of a heartbeat: facts about its sender that the fixed header does not contain. */
+/** The extensions of a heartbeat, which carry what the fixed header has no fields for. */
 public sealed interface PingExtension {
 
     record Hostname(String name) implements PingExtension {}
@@ -25,7 +25,7 @@ public sealed interface PingExtension {
     /** A node that was forgotten. Gossip must not add it again for {@code ttlS} seconds. */
     record ForgottenNode(NodeId id, long ttlS) implements PingExtension {}
 
-    /** What the sender knows of owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
+    /** What the sender knows about slot owners and voters. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
     sealed interface OfOwners extends PingExtension
             permits VotingShards, KnownClaims, ReturnedClaim, KnownVoters, ShardOf, VoterMessage, InSyncRecord, Fence, Copy {}
 
@@ -35,21 +35,21 @@ public sealed interface PingExtension {
     /** The sender's copy of the data of a shard. */
     record Copy(String shard, LogPosition position, Intact intact) implements OfOwners {}
 
-    /** The latest list that the sender knows. Each question and each answer has it, unless it is {@link VoterList#FIRST}. */
+    /** The latest voter list that the sender knows. Each request and each reply contains it, unless it is {@link VoterList#FIRST}. */
     record KnownVoters(VoterList list) implements OfOwners {}
 
-    /** The shard of a third node, for a new voter that may never have heard that node. */
+    /** The shard of a third node, for a new voter that may never have received a message from that node. */
     record ShardOf(NodeId node, String shard) implements OfOwners {}
 
     /** A digest of the IDs of all shards with slots. */
     record VotingShards(long digest) implements OfOwners {}
 
-    /** For each primary with slots, a fingerprint of its ID, its config epoch and its slots. In-sync records have theirs, too. */
+    /** For each primary with slots, a fingerprint of its ID, config epoch and slots, and one for each in-sync record. */
     record KnownClaims(List<Long> fingerprints) implements OfOwners {
         public static final KnownClaims NONE = new KnownClaims(List.of());
     }
 
-    /** The last known claim of the receiver, which {@linkplain BusHeader#RECALLS may have forgotten it}. */
+    /** The last known claim of the receiver, which {@linkplain BusHeader#RECOVERING may have lost it}. */
     record ReturnedClaim(String shard, long configEpoch, SlotSet slots) implements OfOwners {}
 
     /** 40 hexadecimal digits. */
@@ -58,10 +58,10 @@ public sealed interface PingExtension {
     /** Another node of the receiver's shard. Only a Granary node gets this, while the primary of that shard may have lost data. */
     record ShardMember(NodeId id) implements PingExtension {}
 
-    /** The receiver has started again, and has as much data as the winner of a usual failover. Only sent while voters are named. */
+    /** The receiver has restarted, and has as much data as the winner of a normal failover. Sent only while the voters are named. */
     record Vouched() implements PingExtension {}
 
-    /** {@link ReplicationStatus#epoch}, which the header cannot tell of an old history. Only Granary nodes exchange this. */
+    /** {@link ReplicationStatus#epoch}, if the history is too old for the header's field. Only Granary nodes exchange this. */
     record HistoryEpoch(long epoch) implements PingExtension {}
 
     /** Slots that the sender is granting, or a grant of another node that the sender knows. Only Granary nodes exchange this. */

@@ -5,7 +5,7 @@ import java.util.Set;
 /** The values of {@code replica-priority}. They order the replicas that can take over without a loss, and never outweigh newer data. */
 public final class ReplicaPriority {
 
-    /** Also the priority of a node that does not tell its own. */
+    /** Also the priority of a node that does not advertise one. */
     public static final int DEFAULT = 100;
 
     /** The replica takes over only if an operator names it, or if its shard would otherwise lose its service or data. */

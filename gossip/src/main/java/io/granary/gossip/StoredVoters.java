@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node remembers of the voters over a restart.
+ * The persistent state of a node for the voter list.
  *
  * @param promised the highest ballot for the next list that the node has seen
  * @param accepted the last proposal for the next list that the node has accepted; null if there is none
- * @param witnesses the named voters that take no data
+ * @param witnesses the named voters that store no data
  */
 public record StoredVoters(VoterList list, Ballot promised, @Nullable Proposal accepted, List<NodeId> witnesses) {
 

@@ -4,16 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes vote in one version of the list. A cluster has one list for each version. In {@code voters} and {@code next}, the IDs are
- * sorted, and {@link #OWNERS} stands for the primaries with slots.
+ * One version of the voter list. A cluster has one list per version. In {@code voters} and {@code next}, the IDs are sorted, and
+ * {@link #OWNERS} stands for the primaries with slots.
  *
- * @param next the voters of the next version while the list changes, otherwise null. Each decision then needs a majority of both
- * @param forced whether an operator has begun this change without the old voters. No decision is possible before its end
+ * @param next the voters of the next version during a change, otherwise null. Each decision then needs a majority of both lists
+ * @param forced whether an operator has started this change without the old voters. No decision is possible until it is complete
  */
 public record VoterList(long version, List<NodeId> voters, @Nullable List<NodeId> next, boolean forced) {
 
-    /** The greatest number of named voters. */
-    public static final int MOST = 9;
+    /** The maximum number of named voters. */
+    public static final int MAX_VOTERS = 9;
     public static final List<NodeId> OWNERS = List.of();
     public static final VoterList FIRST = new VoterList(0, OWNERS, null, false);
 
@@ -26,7 +26,7 @@ public record VoterList(long version, List<NodeId> voters, @Nullable List<NodeId
         return next != null;
     }
 
-    /** The voters after the running change, or else the present ones. */
+    /** The voters after the running change, or else the current ones. */
     public List<NodeId> target() {
         return next == null ? voters : next;
     }

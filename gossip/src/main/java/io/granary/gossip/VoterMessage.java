@@ -4,38 +4,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A step of a change of the voters. It counts only in the version of the {@link PingExtension.KnownVoters} in the same heartbeat.
+ * A message of a change of the voters. It is valid only in the version of the {@link PingExtension.KnownVoters} in the same heartbeat.
  *
- * @param ballot the attempt that a question or its answer belongs to
+ * @param ballot the Paxos ballot to which the request or reply belongs
  * @param proposal see {@link Kind}; otherwise null
  */
 public record VoterMessage(Kind kind, Ballot ballot, @Nullable Proposal proposal) implements PingExtension.OfOwners {
 
-    /** The names are part of the protocol. */
+    /** The names are sent on the wire. */
     public enum Kind {
-        /** Do you reach most voters of the proposal? */
+        /** Asks whether the receiver can reach a majority of the proposed voters. */
         CHECK,
         CHECKED,
-        /** Accept no lower ballot. */
+        /** Paxos phase 1a: asks for a promise to accept no lower ballot. */
         PREPARE,
-        /** Has the proposal that the sender has accepted last, if any. */
+        /** Paxos phase 1b: contains the last proposal that the sender has accepted, if any. */
         PROMISED,
-        /** Accept the proposal. */
+        /** Paxos phase 2a: asks the receiver to accept the proposal. */
         ACCEPT,
         ACCEPTED,
-        /** The sender has promised this higher ballot. */
+        /** A rejection: the sender has promised this higher ballot. */
         OUTBID,
-        /** Tell me what you know. */
+        /** A new voter requests the state of an old voter. */
         LEARN,
-        /** The sender has told all that it knows, and has stored this version. */
+        /** The old voter has sent all its state, and has stored this version. */
         TAUGHT,
-        /** The sender has learned, and has outwaited the pledges of the old voters. */
+        /** The new voter has caught up, and the pledges of the old voters have expired. */
         READY,
-        /** The receiver is no member for the sender, so the list may be that of another cluster. */
+        /** The sender does not know the receiver as a member, so the list may be that of another cluster. */
         STRANGER
     }
 
-    /** The rank of an attempt to choose the next voters. No two attempts have the same. */
+    /** A Paxos ballot number. No two proposals have the same one. */
     public record Ballot(long counter, NodeId proposer) {
 
         public static final Ballot NONE = new Ballot(0, new NodeId("0".repeat(NodeId.LENGTH)));

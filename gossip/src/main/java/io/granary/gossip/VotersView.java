@@ -7,7 +7,7 @@ import java.util.function.Predicate;
  * The voters in a {@link ClusterView}.
  *
  * @param owners the primaries with slots, sorted
- * @param witnesses the members that take no data ({@code cluster-witness})
+ * @param witnesses the members that store no data ({@code cluster-witness})
  */
 public record VotersView(VoterList list, List<NodeId> owners, List<NodeId> witnesses) {
 
@@ -25,7 +25,7 @@ public record VotersView(VoterList list, List<NodeId> owners, List<NodeId> witne
         return electorates().stream().allMatch(each -> each.isMajority(agrees));
     }
 
-    /** The number of voters that a decision needs at least. */
+    /** The minimum number of voters that a decision needs. */
     public int quorum() {
         return electorates().stream().mapToInt(Electorate::quorum).max().orElseThrow();
     }

@@ -1,5 +1,6 @@
 package io.granary.gossip;
 
+import io.granary.gossip.insync.QuorumContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 
 /** The connections and the log of a primary. */
-public final class FakeReplicas implements WriteQuorum.Surroundings {
+public final class FakeReplicas implements QuorumContext {
     public final Map<NodeId, Long> acknowledged = new HashMap<>();
     public final Set<NodeId> silent = new HashSet<>();
-    public int fewestCounted;
+    public int minReplicas;
     public long offset = 100;
     public long term;
     public long syncedOffset = Long.MAX_VALUE;
@@ -33,23 +34,23 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean excludes() {
+    public boolean excludesReplicas() {
         return true;
     }
 
     @Override
-    public boolean isSilent(NodeId replica) {
+    public boolean isUnresponsive(NodeId replica) {
         return silent.contains(replica);
     }
 
     @Override
-    public long fewestCounted() {
-        return fewestCounted;
+    public long minReplicas() {
+        return minReplicas;
     }
 
     @Override
     public boolean isCaughtUp(NodeId replica) {
-        return acknowledged(replica) >= offset && !isSilent(replica);
+        return acknowledged(replica) >= offset && !isUnresponsive(replica);
     }
 
     @Override
@@ -58,7 +59,7 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean ask() {
+    public boolean requestAcks() {
         offset += 10;
         return true;
     }
@@ -74,7 +75,7 @@ public final class FakeReplicas implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public void reached(long reached) {
+    public void onCommit(long reached) {
         // the test asks the quorum
     }
 }

@@ -2,7 +2,7 @@ package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.FailoverOrder;
+import io.granary.gossip.state.FailoverMode;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
@@ -12,74 +12,68 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * One election in which this replica stands, from the decision to its end. It contains the times of the requests for votes and
- * the votes received.
- */
+/** One election in which this replica is a candidate: its epoch, the timing of its vote requests, and the votes received. */
 final class Candidacy {
 
-    private static final long FIRST_PAUSE_MS = 100;
-    private static final long LONGEST_PAUSE_MS = 2000;
+    private static final long INITIAL_BACKOFF_MS = 100;
+    private static final long MAX_BACKOFF_MS = 2000;
 
     /**
-     * An overtaken election can still be won for this time after the request for votes, plus a random time. The limit of the
-     * random time is the same, and doubles with each election in a row that was overtaken.
+     * After a competing election has superseded this one, the candidate waits this long from its vote request, plus a random jitter. The
+     * maximum jitter starts at the same value, and doubles with each consecutive superseded election.
      */
-    private static final int OVERTAKEN_MS = 150;
+    private static final int SUPERSEDED_TIMEOUT_MS = 150;
 
-    private static final int OVERTAKEN_DOUBLINGS = 3;
+    private static final int MAX_JITTER_DOUBLINGS = 3;
 
     final Node primary;
-    final FailoverOrder order;
-    final long begunMs;
+    final FailoverMode mode;
+    final long startedMs;
 
-    /** The siblings that have not told their offsets yet. */
-    final Set<Node> silentSiblings = new HashSet<>();
+    /** The other replicas of the shard that have not reported their offsets yet. */
+    final Set<Node> pendingSiblings = new HashSet<>();
 
     private final ClusterState state;
     private final Messages messages;
     private final UnresolvedElections unresolved;
     private final Votes votes;
 
-    /** The voters that have voted, each with its config epoch at that time. */
+    /** The voters that have granted their vote, each with its config epoch at that time. */
     private final Map<Node, Long> voters = new HashMap<>();
 
-    /** The epoch of this election; 0 until this replica has asked for votes. */
+    /** The epoch of this election; 0 until this replica has requested votes. */
     private long epoch;
 
-    /**
-     * The slots that this replica asks for. If its primary turns out to have more slots, the replica has to ask the voters
-     * again.
-     */
+    /** The slots in the vote request. If the primary turns out to own more, the replica must start a new election. */
     private SlotSet slots = SlotSet.EMPTY;
 
-    private long askedMs;
+    private long requestedMs;
 
-    /** Whether another candidate asks in the same epoch. */
-    private boolean rivalled;
+    /** Whether another candidate has requested votes in the same epoch. */
+    private boolean splitVote;
 
-    private int overtakenMs;
-    private long pauseMs = FIRST_PAUSE_MS;
-    private long askAgainMs;
+    private int supersededTimeoutMs;
+    private long backoffMs = INITIAL_BACKOFF_MS;
+    private long nextRetryMs;
     private boolean ended;
 
-    Candidacy(ClusterState state, Messages messages, UnresolvedElections unresolved, Votes votes, Node primary, FailoverOrder order) {
+    Candidacy(ClusterState state, Messages messages, UnresolvedElections unresolved, Votes votes, Node primary, FailoverMode mode) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
         this.votes = votes;
         this.primary = primary;
-        this.order = order;
-        this.begunMs = state.nowMs;
+        this.mode = mode;
+        this.startedMs = state.nowMs;
     }
 
-    /** Whether an operator has ordered it. */
-    boolean isOrdered() {
-        return order != FailoverOrder.NONE;
+    /** Whether an operator has requested this failover. */
+    boolean isManual() {
+        return mode != FailoverMode.NONE;
     }
 
-    /** Whether votes have been asked for. */
-    boolean isAsking() {
+    /** Whether the vote requests have been sent or queued. */
+    boolean hasRequestedVotes() {
         return epoch != 0;
     }
 
@@ -91,79 +85,79 @@ final class Candidacy {
         return slots;
     }
 
-    /** Asks for votes in a new epoch; {@code timesOvertaken} how often in a row elections were overtaken before this one. */
-    void ask(int timesOvertaken) {
+    /** Requests votes in a new epoch. {@code timesSuperseded} counts the consecutive superseded elections before this one. */
+    void start(int timesSuperseded) {
         epoch = state.beginNextEpoch();
-        // the request itself tells the siblings so
-        state.failover.standing = true;
+        // the vote request itself informs the other replicas
+        state.failover.campaigning = true;
         slots = messages.claimsOf(primary);
-        askedMs = state.nowMs;
-        int spreadMs = OVERTAKEN_MS << Math.min(timesOvertaken, OVERTAKEN_DOUBLINGS);
-        overtakenMs = OVERTAKEN_MS + state.random.nextInt(spreadMs);
-        askAgainMs = state.nowMs + pauseMs;
+        requestedMs = state.nowMs;
+        int maxJitterMs = SUPERSEDED_TIMEOUT_MS << Math.min(timesSuperseded, MAX_JITTER_DOUBLINGS);
+        supersededTimeoutMs = SUPERSEDED_TIMEOUT_MS + state.random.nextInt(maxJitterMs);
+        nextRetryMs = state.nowMs + backoffMs;
         state.notice("Starting a failover election for epoch " + epoch + ".");
         requestVotes(state.nodes());
     }
 
-    boolean isTimeToAskAgain() {
-        return state.nowMs >= askAgainMs;
+    boolean isRetryDue() {
+        return state.nowMs >= nextRetryMs;
     }
 
-    void askAgain() {
-        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
-        askAgainMs = state.nowMs + pauseMs;
-        if (!isOvertaken()) {
+    void retry() {
+        backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
+        nextRetryMs = state.nowMs + backoffMs;
+        if (!isSuperseded()) {
             requestVotes(state.voters.all().stream().filter(node -> !voters.containsKey(node)).toList());
         }
     }
 
-    /** If another candidate has asked in this epoch while the requests waited for the disk, they would only split the votes. */
+    /** The requests wait for a save. They are dropped if another candidate appears in this epoch meanwhile, to avoid a split vote. */
     private void requestVotes(Collection<Node> nodes) {
-        votes.request(nodes, messages.voteRequest(order, slots), () -> !ended && !rivalled,
+        votes.request(nodes, messages.voteRequest(mode, slots), () -> !ended && !splitVote,
                 () -> voters.put(state.myself, UnresolvedElections.NO_OWNER));
     }
 
-    /** Another candidate asks for votes: each voter has only one in an epoch. */
-    void rivalAsked(BusHeader request) {
-        rivalled |= isAsking() && request.currentEpoch() == epoch;
+    /** Handles the vote request of another candidate. Each voter has only one vote per epoch. */
+    void onCompetingRequest(BusHeader request) {
+        splitVote |= hasRequestedVotes() && request.currentEpoch() == epoch;
     }
 
-    /** A node has voted; returns whether the vote is of this election. */
-    boolean voted(Node voter, BusHeader vote) {
-        boolean counts = isAsking() && vote.currentEpoch() == epoch && state.voters.includes(voter);
+    /** Records a vote. Returns whether it belongs to this election. */
+    boolean onVote(Node voter, BusHeader vote) {
+        boolean counts = hasRequestedVotes() && vote.currentEpoch() == epoch && state.voters.includes(voter);
         if (counts) {
             voters.put(voter, unresolved.epochAsOwner(vote));
         }
         return counts;
     }
 
-    int votes() {
+    int voteCount() {
         return voters.size();
     }
 
-    /** The primary's own vote counts if it hands over, because an operator has ordered it or because the primary has lost data. */
+    /** The primary's own vote counts if it resigns, in a manual failover or because it has lost data. */
     boolean hasMajority() {
-        return unresolved.isMajority(voters, isOrdered() || primary.behind ? epoch : 0);
+        return unresolved.isMajority(voters, isManual() || primary.behind ? epoch : 0);
     }
 
     /**
-     * Whether this election can no longer replace the primary completely: the primary has slots that this replica has not asked
-     * for, or a config epoch that is not smaller than the epoch of the election.
+     * Whether this election can no longer replace the primary completely: the primary owns slots that are not in the vote request, or its
+     * config epoch has reached the epoch of the election.
      */
-    boolean primaryHasMore() {
+    boolean isStale() {
         return primary.configEpoch() >= epoch || !slots.containsAll(messages.claimsOf(primary));
     }
 
-    boolean isOvertaken() {
-        return rivalled || state.currentEpoch() > epoch;
+    boolean isSuperseded() {
+        return splitVote || state.currentEpoch() > epoch;
     }
 
-    boolean isOver() {
-        long waitedMs = state.nowMs - askedMs;
-        return waitedMs > state.settings.electionMs() || (isOvertaken() && waitedMs > overtakenMs);
+    boolean hasExpired() {
+        long elapsedMs = state.nowMs - requestedMs;
+        return elapsedMs > state.settings.electionMs() || (isSuperseded() && elapsedMs > supersededTimeoutMs);
     }
 
-    /** Takes back the requests for votes that still wait for the disk. */
+    /** Cancels the vote requests that still wait for a save. */
     void end() {
         ended = true;
     }

@@ -3,8 +3,8 @@ package io.granary.gossip.failover;
 import io.granary.gossip.state.ClusterState;
 
 /**
- * The voters that have lost their last slots so recently that their pledges may still be valid. If there are two, a majority of the
- * remaining voters may have no member in common with the majority of a lease. So no node wins an election until these pledges are over.
+ * Counts the voters that lost their last slots so recently that their pledges may still be valid. With two such voters, a majority of the
+ * remaining voters may not intersect the majority behind a lease. No node wins an election until these pledges have expired.
  */
 final class DepartedVoters {
     private final ClusterState state;
@@ -17,19 +17,19 @@ final class DepartedVoters {
         this.state = state;
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     void step() {
         if (state.nowMs > untilMs) {
             departed = 0;
         }
         if (state.ownerCount() < voters) {
             departed += voters - state.ownerCount();
-            untilMs = Math.max(untilMs, state.nowMs + 2 * Pledges.lengthMs(state));
+            untilMs = Math.max(untilMs, state.nowMs + 2 * Pledges.durationMs(state));
         }
         voters = state.ownerCount();
     }
 
-    boolean mayBackALease() {
+    boolean mayStillBackLease() {
         return departed >= 2;
     }
 }

@@ -4,64 +4,63 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.FailoverOrder;
+import io.granary.gossip.state.FailoverMode;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this replica becomes the primary of its shard: its primary has failed, or an operator has ordered a failover
+ * The election by which this replica becomes the primary of its shard, after its primary has failed or an operator has requested a failover
  * (clusterHandleSlaveFailover in Redis's cluster_legacy.c; "Replica election and promotion" in the cluster specification).
  *
- * <p>THE VOTE. The replica adds one to the current epoch and asks all voters for a vote in that epoch. Each voter
- * gives at most one vote per epoch (see {@link Votes}). Failed voters count towards the majority. With a majority
- * of votes the epoch belongs to this node alone: it becomes its config epoch, and under it the node claims the slots of its
- * primary. A vote counts only for the epoch that it names. A late vote from an earlier election proves nothing about this
- * one. (Redis counts it, and can so elect two nodes in one epoch.) The winner gives no vote in the epoch that it has won.
+ * <p>VOTING. The replica increments the current epoch and requests a vote from every voter in that epoch. Each voter grants at most one
+ * vote per epoch (see {@link Votes}), and failed voters count towards the size of the quorum. With a majority of the votes, the replica
+ * takes the epoch as its config epoch, and claims the slots of its primary in it. A vote counts only in the epoch that it names, because a
+ * late vote from an earlier election proves nothing about this one. (Redis counts it, and can therefore elect two nodes in one epoch.) The
+ * winner grants no vote in the epoch that it has won.
  *
- * <p>WHICH REPLICA STANDS. The replica with the most data should win, and the votes should not be split. In Redis each
- * replica waits half a second or more, plus a second for each replica that it believes to be ahead, by offsets that may be
- * seconds old. Here the replicas compare before they stand: each asks its siblings for their offsets (a pong carries it).
- * The replica that is first by {@link ElectionRank} asks for votes at once, one round trip after it heard of the failure.
- * A replica that is behind waits {@link ElectionRank#RANK_MS} for each one ahead of it. It waits longer for a redis-server or Valkey
- * node, which waits that long itself. Normally the election is over by then. With slow disks it is not, and a second candidate
- * would spoil it. So a sibling that says that it stands gets more time. A sibling that does not answer within {@link #CENSUS_MS} is judged
- * by its last message.
+ * <p>CHOOSING THE CANDIDATE. The replica with the most data should win, without a split vote. In Redis, each replica waits at least half a
+ * second, plus a second for each replica that it believes to be ahead, based on offsets that may be seconds old. Here, each replica first
+ * pings its siblings (the other replicas of the shard), whose pongs carry their offsets. The first replica by {@link ElectionRank} requests
+ * votes one round trip after it learned of the failure. The others wait {@link ElectionRank#RANK_MS} for each sibling that is ahead, and
+ * longer for a Redis or Valkey sibling, which has a longer delay itself. Normally the election is over by then. With slow disks it is not,
+ * and a second candidate would disrupt it, so a sibling that reports that it is campaigning gets more time. A sibling that does not reply
+ * within {@link #OFFSET_POLL_MS} is ranked by its last message.
  *
- * <p>ALL OR NOTHING. The successor takes all slots that the primary was sure of. Otherwise it would share the shard with a
- * primary that keeps the rest. A voter that knows of more slots than the candidate asks for says so before it votes. Then
- * the election begins anew. It also begins anew when the primary itself is heard.
+ * <p>ALL SLOTS OR NONE. The winner takes all confirmed slots of the primary. Otherwise it would share the shard with a primary that keeps
+ * the rest. A voter that knows more slots than the candidate requests sends them before its vote, and the election restarts. It also
+ * restarts when the primary itself reports them.
  *
- * <p>SEVERAL SHARDS may lose their primaries at once. They ask for votes in turn: see {@link ShardTurns}.
+ * <p>CONCURRENT ELECTIONS. Shards that lose their primaries together request votes one after another: see {@link ElectionSchedule}.
  *
- * <p>ASKING AGAIN. A voter may not know of the failure yet, may be unreachable, or may have made a pledge to the old
- * primary. The replica asks voters without an answer again, in the same epoch, less and less often. When another candidate
- * asks for votes in the same epoch or a higher one, no more votes can be expected. Then this election begins anew after a
- * random delay, so that two candidates do not overtake each other for ever.
+ * <p>RETRIES. A voter may not know of the failure yet, may be unreachable, or may be bound by a pledge to the old primary. The replica
+ * repeats its request to such voters in the same epoch, with exponential backoff. Once another candidate requests votes in the same epoch
+ * or a higher one, no more votes can be expected. The election then restarts after a random delay, so that two candidates do not supersede
+ * each other forever.
  *
- * <p>NO ACKNOWLEDGED WRITE IS LOST with {@code cluster-write-quorum majority}: see {@link Survey}.
+ * <p>DURABILITY. With {@code cluster-write-quorum majority}, no acknowledged write is lost: see {@link CompletenessCheck}.
  *
- * <p>WHEN THE DATA IS TOO OLD. A replica does not stand if {@link DataAge} forbids it. It does not stand either if its primary is
- * back after a crash with no less data than the replica has (see {@link StepDown}).
+ * <p>STALE DATA. A replica does not campaign if {@link DataAge} forbids it, or if its primary has restarted after a crash with at least as
+ * much data as the replica (see {@link StepDown}).
  */
 public final class Election {
 
-    static final long CENSUS_MS = 100;
+    static final long OFFSET_POLL_MS = 100;
 
     /**
-     * After a failed election, this replica waits for RETRY_MS and a random time. The limit of the random time is
-     * RETRY_LEAST_MS, doubled for each failed election, up to EXPIRED_MOST times.
+     * After a failed election, this replica waits RETRY_MS plus a random jitter. The maximum jitter is RETRY_JITTER_MS, doubled for each
+     * failed election, at most MAX_RETRY_DOUBLINGS times.
      */
     private static final int RETRY_MS = 500;
 
-    private static final int RETRY_LEAST_MS = 100;
-    private static final int EXPIRED_MOST = 6;
+    private static final int RETRY_JITTER_MS = 100;
+    private static final int MAX_RETRY_DOUBLINGS = 6;
 
-    /** The reason for a delayed failover is logged again after this time. It is not logged in the first seconds of a failure. */
-    private static final long COMPLAINT_MS = 10_000;
+    /** The reason for a delayed failover is logged again after this interval. It is not logged in the first seconds of a failure. */
+    private static final long LOG_INTERVAL_MS = 10_000;
 
-    private static final long COMPLAINT_GRACE_MS = 5000;
+    private static final long LOG_GRACE_MS = 5000;
     private static final long MANUAL_GRACE_MS = 1000;
 
     private final ClusterState state;
@@ -70,20 +69,20 @@ public final class Election {
     private final OwnRole role;
     private final UnresolvedElections unresolved;
     private final Votes votes;
-    private final Survey survey;
+    private final CompletenessCheck completeness;
     private final ElectionRank rank;
-    private final ShardTurns turns;
+    private final ElectionSchedule schedule;
     private @Nullable Candidacy candidacy;
     private long notBeforeMs;
 
-    /** How many elections in a row were overtaken by another candidate. */
-    private int timesOvertaken;
-    private int expired;
+    /** The number of consecutive elections that another candidate has superseded. */
+    private int timesSuperseded;
+    private int failedElections;
 
-    /** The latest reason for a delayed failover, also if it was not logged. */
-    private String delay = "";
-    private String complaint = "";
-    private long complainedMs;
+    /** The latest reason for a delayed failover, even if it was not logged. */
+    private String delayReason = "";
+    private String loggedReason = "";
+    private long loggedMs;
 
     public Election(ClusterState state, Messages messages, ManualFailover manualFailover, OwnRole role, FailoverSafety safety) {
         this.state = state;
@@ -92,80 +91,80 @@ public final class Election {
         this.role = role;
         this.unresolved = safety.unresolved();
         this.votes = safety.votes();
-        this.survey = new Survey(state, messages);
+        this.completeness = new CompletenessCheck(state, messages);
         this.rank = new ElectionRank(state);
-        this.turns = new ShardTurns(state);
+        this.schedule = new ElectionSchedule(state);
     }
 
-    /** A node has sent a new message. If the node is a sibling, the message contains its offset. */
-    public void heard(Node node) {
+    /** Handles the newest message of a node. The message of a sibling contains its offset. */
+    public void onMessage(Node node) {
         if (candidacy != null) {
-            candidacy.silentSiblings.remove(node);
-            survey.heard(node);
+            candidacy.pendingSiblings.remove(node);
+            completeness.onMessage(node);
         }
     }
 
-    /** A heartbeat has arrived. The one before a vote has waited for a disk, so it need not be the sender's newest message. */
-    public void told(BusMessage.Heartbeat heartbeat) {
-        if (candidacy != null && candidacy.isAsking()) {
-            survey.told(heartbeat, candidacy.epoch());
+    /** Handles any heartbeat. The heartbeat that precedes a vote has waited for a save, so it may not be the sender's newest message. */
+    public void onHeartbeat(BusMessage.Heartbeat heartbeat) {
+        if (candidacy != null && candidacy.hasRequestedVotes()) {
+            completeness.onHeartbeat(heartbeat, candidacy.epoch());
         }
     }
 
-    /** Another candidate asks for votes. */
-    public void rivalAsked(Node rival, BusHeader request) {
-        if (rival.primary != null && rival.primary != state.myself.primary) {
-            turns.asked(rival.primary, request.currentEpoch());
+    /** Handles the vote request of another candidate. */
+    public void onCompetingRequest(Node competitor, BusHeader request) {
+        if (competitor.primary != null && competitor.primary != state.myself.primary) {
+            schedule.onVoteRequest(competitor.primary, request.currentEpoch());
         }
         if (candidacy != null) {
-            candidacy.rivalAsked(request);
+            candidacy.onCompetingRequest(request);
         }
     }
 
-    /** A node has voted for this one in the epoch that the message names. */
-    public void voted(Node voter, BusHeader vote) {
-        if (candidacy == null || !candidacy.voted(voter, vote)) {
+    /** Handles a vote for this node, which is valid in the epoch of its header. */
+    public void onVote(Node voter, BusHeader vote) {
+        if (candidacy == null || !candidacy.onVote(voter, vote)) {
             state.verbose("Vote of " + voter + " for epoch " + vote.currentEpoch() + " came too late");
         }
     }
 
-    /** The list of voters has another version, so the election begins anew. */
+    /** Restarts the election, because the voter list has a new version. */
     public void votersChanged() {
         end();
     }
 
-    /** To be called after every input: does what is due. */
+    /** Advances the election. Called after every input. */
     public void step() {
         decide();
         if (candidacy == null || !candidacy.hasMajority()) {
-            manualFailover.lacksMajority();
+            manualFailover.onNoMajority();
         }
-        state.failover.standing = candidacy != null && candidacy.isAsking();
+        state.failover.campaigning = candidacy != null && candidacy.hasRequestedVotes();
     }
 
     private void decide() {
         Node primary = state.myself.primary;
-        if (primary == null || !isWanted(primary)) {
+        if (primary == null || !needsFailover(primary)) {
             end();
-            timesOvertaken = 0;
-            expired = 0;
-            // the next failure, or an operator's order, does not wait for the long pause of these elections
+            timesSuperseded = 0;
+            failedElections = 0;
+            // the next failure or manual failover must not inherit the backoff of these elections
             notBeforeMs = Math.min(notBeforeMs, state.nowMs + RETRY_MS);
-            delay = "";
-            complaint = "";
+            delayReason = "";
+            loggedReason = "";
             return;
         }
-        if (candidacy != null && (candidacy.primary != primary || candidacy.order != manualFailover.order() || hasSuccessor(primary))) {
+        if (candidacy != null && (candidacy.primary != primary || candidacy.mode != manualFailover.mode() || hasSuccessor(primary))) {
             end();
         }
-        if (candidacy != null && candidacy.isAsking() && candidacy.primaryHasMore()) {
-            state.notice("My primary has got slots or an epoch that I have not asked for: the election begins anew");
+        if (candidacy != null && candidacy.hasRequestedVotes() && candidacy.isStale()) {
+            state.notice("Restarting the election: my master has new slots or a new config epoch");
             begin(primary);
         }
-        // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does
-        // not matter.
-        boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.order() == FailoverOrder.FORCED;
-        if (candidacy == null && mayBegin && (isOrdered() || (!hasSuccessor(primary) && isComplete(primary) && isFresh(primary)))) {
+        // A primary that has voted for this replica can vote again only after the replica has briefly stopped campaigning. A forced
+        // failover does not need that vote.
+        boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.mode() == FailoverMode.FORCED;
+        if (candidacy == null && mayBegin && (isManual() || (!hasSuccessor(primary) && hasAllWrites(primary) && isFresh(primary)))) {
             begin(primary);
         }
         if (candidacy != null) {
@@ -173,79 +172,81 @@ public final class Election {
         }
     }
 
-    /** Why this replica has not replaced its failed primary; empty if its primary has not failed, or leads again by itself. */
-    public String hindrance() {
+    /** Why this replica has not replaced its failed primary; empty if the primary has not failed, or resumes its role by itself. */
+    public String delayReason() {
         Node primary = state.myself.primary;
-        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || survey.yieldsTo(primary)) {
+        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || completeness.yieldsTo(primary)) {
             return "";
         }
-        if (!isWanted(primary)) {
+        if (!needsFailover(primary)) {
             return "cluster-replica-no-failover forbids it";
         }
         if (state.out.failure() != null) {
             return "it cannot write its nodes file";
         }
-        return delay.isEmpty() ? "the election has not ended" : delay.replaceFirst("\\.$", "");
+        return delayReason.isEmpty() ? "the election has not ended" : delayReason.replaceFirst("\\.$", "");
     }
 
-    private boolean isWanted(Node primary) {
-        // A primary without slots needs no lease, so it is replaced only while it says that it serves no client.
+    private boolean needsFailover(Node primary) {
+        // A primary without slots needs no lease, so it is replaced only while it reports that it serves no clients.
         if (primary.slotCount() == 0 && !primary.behind) {
             return false;
         }
-        return isOrdered()
-                || (primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !survey.yieldsTo(primary));
+        return isManual()
+                || (primary.is(NodeFlag.FAIL) && !state.settings.replicas().noFailover() && !completeness.yieldsTo(primary));
     }
 
-    private boolean isOrdered() {
-        return manualFailover.order() != FailoverOrder.NONE;
+    private boolean isManual() {
+        return manualFailover.mode() != FailoverMode.NONE;
     }
 
     private boolean isFresh(Node primary) {
         boolean fresh = DataAge.permitsElection(state, primary);
         if (!fresh) {
-            complain(primary, "Disconnected from master for longer than allowed. "
+            reportDelay(primary, "Disconnected from master for longer than allowed. "
                     + "Please check the 'cluster-replica-validity-factor' configuration option.");
         }
         return fresh;
     }
 
     /**
-     * Whether another node of the shard has won the primary's slots, except those of open hand-overs. Voters that have missed that node
-     * would elect a second primary for the rest. So this replica waits until it hears that node ({@link OwnRole#followLeaderOfShard}).
+     * Whether another node of the shard has won the primary's slots, apart from those of open hand-overs. Voters that have missed that
+     * election would elect a second primary for the remaining slots. This replica therefore waits for a message from the winner
+     * ({@link OwnRole#followLeaderOfShard}).
      */
     private boolean hasSuccessor(Node primary) {
-        Node successor = primary.succeededEpoch > primary.configEpoch() && !isOrdered() ? role.successorBesideHandOvers(primary) : null;
+        Node successor = primary.succeededEpoch > primary.configEpoch() && !isManual() ? role.successorExceptHandOvers(primary) : null;
         if (successor != null) {
-            complain(primary, "Node " + successor + " has replaced my master, and I have not heard from it yet.");
+            reportDelay(primary, "Node " + successor + " has replaced my master, and I have not heard from it yet.");
         }
         return successor != null;
     }
 
-    private boolean isComplete(Node primary) {
-        String obstacle = survey.obstacle(primary);
-        if (obstacle != null) {
-            complain(primary, obstacle);
+    private boolean hasAllWrites(Node primary) {
+        String reason = completeness.ineligibilityReason(primary);
+        if (reason != null) {
+            reportDelay(primary, reason);
         }
-        return obstacle == null;
+        return reason == null;
     }
 
     private void begin(Node primary) {
         end();
-        Candidacy begun = new Candidacy(state, messages, unresolved, votes, primary, manualFailover.order());
-        candidacy = begun;
-        survey.begin();
-        if (begun.isOrdered()) {
+        Candidacy started = new Candidacy(state, messages, unresolved, votes, primary, manualFailover.mode());
+        candidacy = started;
+        completeness.begin();
+        if (started.isManual()) {
             return;
         }
         for (Node node : state.nodes()) {
             Link link = node.openLink();
-            if (link != null && rank.isRival(node)) {
-                begun.silentSiblings.add(node);
-                messages.inquire(link);
+            if (link != null && rank.isCompetitor(node)) {
+                started.pendingSiblings.add(node);
+                messages.probe(link);
             }
         }
-        state.notice("Start of election delayed for " + (rank.delayMs(timesOvertaken) + turns.delayMs(primary)) + " milliseconds (rank #"
+        state.notice("Start of election delayed for " + (rank.delayMs(timesSuperseded) + schedule.delayMs(primary))
+                + " milliseconds (rank #"
                 + rank.rank() + ", offset " + state.myself.offset + ").");
     }
 
@@ -256,68 +257,68 @@ public final class Election {
         }
     }
 
-    private void proceed(Candidacy own) {
-        if (!own.isAsking()) {
-            if (isDue(own) && state.out.failure() == null) {
-                own.ask(timesOvertaken);
+    private void proceed(Candidacy current) {
+        if (!current.hasRequestedVotes()) {
+            if (isDue(current) && state.out.failure() == null) {
+                current.start(timesSuperseded);
             } else {
-                watchSiblingsAhead();
+                pollSiblingsAhead();
             }
-        } else if (own.isOver()) {
-            // An election that has expired is lost, even with all votes. The votes may have waited while this process was
-            // stalled, and the other nodes no longer count on this replica.
-            Node silent = own.hasMajority() ? survey.silent(own.primary) : null;
-            complain(own.primary, "Failover attempt expired." + (silent == null ? "" : " " + Survey.doubtAbout(silent)));
-            timesOvertaken = own.isOvertaken() ? timesOvertaken + 1 : 0;
-            notBeforeMs = state.nowMs + pauseMs(own.isOvertaken() && !own.isOrdered());
+        } else if (current.hasExpired()) {
+            // An expired election is lost, even with all votes. The votes may have been queued while this process was stalled, and the
+            // other nodes no longer expect this replica to win.
+            Node unresponsive = current.hasMajority() ? completeness.unresponsive(current.primary) : null;
+            reportDelay(current.primary,
+                    "Failover attempt expired." + (unresponsive == null ? "" : " " + CompletenessCheck.mayBeAheadMessage(unresponsive)));
+            timesSuperseded = current.isSuperseded() ? timesSuperseded + 1 : 0;
+            notBeforeMs = state.nowMs + backoffMs(current.isSuperseded() && !current.isManual());
             end();
-        } else if (own.hasMajority()) {
-            if (own.isOrdered() ? manualFailover.mayLead() : survey.isProven(own.primary)) {
-                win(own);
+        } else if (current.hasMajority()) {
+            if (current.isManual() ? manualFailover.mayTakeOver() : completeness.isProven(current.primary)) {
+                win(current);
             }
-        } else if (own.isTimeToAskAgain() && state.out.failure() == null) {
-            complain(own.primary, "Waiting for votes, but majority still not reached.");
-            own.askAgain();
+        } else if (current.isRetryDue() && state.out.failure() == null) {
+            reportDelay(current.primary, "Waiting for votes, but majority still not reached.");
+            current.retry();
         }
     }
 
-    /** The request of a sibling waits for its disk, but its answer to a ping says at once whether it stands. */
-    private void watchSiblingsAhead() {
+    /** Polls the siblings that are ahead. Their vote requests wait for a save, but a pong reports at once that they are campaigning. */
+    private void pollSiblingsAhead() {
         for (Node node : state.nodes()) {
             Link link = node.openLink();
-            if (link != null && node.newest != null && rank.isAhead(node) && state.nowMs - node.askedMs >= ElectionRank.RANK_MS / 2) {
-                messages.inquire(link, false);
+            if (link != null && node.lastStamp != null && rank.isAhead(node) && state.nowMs - node.lastPingMs >= ElectionRank.RANK_MS / 2) {
+                messages.probe(link, false);
             }
         }
     }
 
-    private boolean isDue(Candidacy own) {
-        long waitedMs = state.nowMs - own.begunMs;
-        boolean counted = own.silentSiblings.isEmpty() || waitedMs >= CENSUS_MS;
-        return own.isOrdered() || (counted && state.nowMs >= turnMs(own) && unresolved.canBeWon());
+    private boolean isDue(Candidacy current) {
+        long elapsedMs = state.nowMs - current.startedMs;
+        boolean polled = current.pendingSiblings.isEmpty() || elapsedMs >= OFFSET_POLL_MS;
+        return current.isManual() || (polled && state.nowMs >= turnMs(current) && unresolved.canBeWon());
     }
 
-    /**
-     * When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it.
-     */
-    private long turnMs(Candidacy own) {
-        long siblingsMs = rank.delayMs(timesOvertaken);
+    /** When this replica may request votes. A sibling that is ahead gets the shard's turn, no matter how long the shard has waited. */
+    private long turnMs(Candidacy current) {
+        long siblingsMs = rank.delayMs(timesSuperseded);
         long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * ElectionRank.RANK_MS);
-        long turnMs = Math.max(own.begunMs + siblingsMs, turns.lastAskedMs() + afterOtherShardMs) + turns.delayMs(own.primary);
-        if (siblingsMs == 0 && rank.hasForeignRival()) {
-            // That sibling waits for no turn, and would win with less data while this replica waits for a whole round.
-            return Math.min(turnMs, own.begunMs + turns.delayFromSmallestMs(own.primary) + ElectionRank.RANK_MS / 2);
+        long turnMs = Math.max(current.startedMs + siblingsMs, schedule.lastRequestMs() + afterOtherShardMs)
+                + schedule.delayMs(current.primary);
+        if (siblingsMs == 0 && rank.hasForeignCompetitor()) {
+            // That sibling ignores the schedule, and would win with less data while this replica waits for a whole round.
+            return Math.min(turnMs, current.startedMs + schedule.delayFromSmallestMs(current.primary) + ElectionRank.RANK_MS / 2);
         }
         return turnMs;
     }
 
     /**
-     * How long to wait before the next election. The delay is random and its limit grows with each failed election. Otherwise,
-     * repeated elections of several shards could keep each other from being won.
+     * The delay before the next election. It is random, and its maximum grows with each failed election. Otherwise the repeated elections
+     * of several shards could livelock.
      */
-    private int pauseMs(boolean overtaken) {
-        expired = Math.min(expired + 1, EXPIRED_MOST);
-        return (overtaken ? 0 : RETRY_MS) + state.random.nextInt(RETRY_LEAST_MS << expired);
+    private int backoffMs(boolean superseded) {
+        failedElections = Math.min(failedElections + 1, MAX_RETRY_DOUBLINGS);
+        return (superseded ? 0 : RETRY_MS) + state.random.nextInt(RETRY_JITTER_MS << failedElections);
     }
 
     private void win(Candidacy won) {
@@ -327,29 +328,29 @@ public final class Election {
             state.takeConfigEpoch(won.epoch());
             state.notice("configEpoch set to " + won.epoch() + " after successful failover");
         }
-        // The old primary may have voted in this epoch. A vote of its successor would be a second one of the same shard.
+        // The old primary may have voted in this epoch, so a vote of its successor would be the shard's second one.
         state.votedIn(won.epoch());
-        unresolved.decided(me, won.epoch());
+        unresolved.contestShardOf(me, won.epoch());
         end();
         notBeforeMs = 0;
-        state.failover.forced |= won.order == FailoverOrder.FORCED;
-        role.succeed(won.primary, won.slots());
+        state.failover.forced |= won.mode == FailoverMode.FORCED;
+        role.replace(won.primary, won.slots());
     }
 
-    /** Says why there is no new primary yet, when that lasts. */
-    private void complain(Node primary, String reason) {
-        delay = reason;
-        boolean young = candidacy != null && candidacy.isOrdered()
-                ? state.nowMs < candidacy.begunMs + MANUAL_GRACE_MS
-                : state.nowMs < primary.failedMs + state.settings.nodeTimeoutMs() + COMPLAINT_GRACE_MS;
-        if (young || (reason.equals(complaint) && state.nowMs - complainedMs < COMPLAINT_MS)) {
+    /** Records why there is no new primary yet, and logs the reason if the delay persists. */
+    private void reportDelay(Node primary, String reason) {
+        delayReason = reason;
+        boolean inGracePeriod = candidacy != null && candidacy.isManual()
+                ? state.nowMs < candidacy.startedMs + MANUAL_GRACE_MS
+                : state.nowMs < primary.failedMs + state.settings.nodeTimeoutMs() + LOG_GRACE_MS;
+        if (inGracePeriod || (reason.equals(loggedReason) && state.nowMs - loggedMs < LOG_INTERVAL_MS)) {
             return;
         }
-        complaint = reason;
-        complainedMs = state.nowMs;
+        loggedReason = reason;
+        loggedMs = state.nowMs;
         state.notice("Currently unable to failover: " + reason);
         if (candidacy != null) {
-            state.notice("Needed quorum: " + state.voters.quorum() + ". Number of votes received so far: " + candidacy.votes());
+            state.notice("Needed quorum: " + state.voters.quorum() + ". Number of votes received so far: " + candidacy.voteCount());
         }
     }
 }

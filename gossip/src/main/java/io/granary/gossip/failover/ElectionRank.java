@@ -5,25 +5,25 @@ import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 
-/** How long this replica waits before it asks for votes, so that siblings that are ahead of it can win first. */
+/** The delay before this replica requests votes, which lets the siblings that are ahead of it win first. */
 final class ElectionRank {
 
     static final long RANK_MS = 400;
     static final long FOREIGN_RANK_MS = 1000;
 
-    /** The delay for a sibling that is ahead and says that it stands. It has a limit, because that sibling may be unable to win. */
-    private static final long STANDING_RANK_MS = 2000;
+    /** The delay for a sibling that is ahead and campaigning. It is bounded, because that sibling may be unable to win. */
+    private static final long CAMPAIGNING_RANK_MS = 2000;
 
-    private static final int DOUBLINGS_MOST = 3;
+    private static final int MAX_DOUBLINGS = 3;
 
     /**
-     * The delay for each sibling that is ahead, if this replica has its data from a file or an earlier primary and has had no
-     * link to the failed primary. The sibling then has time for several elections. If the sibling cannot be reached, the delay
-     * is {@link #UNREACHED_RANK_MS}.
+     * The delay for each sibling that is ahead, if this replica has its data from a file or an earlier primary and has never been linked to
+     * the failed primary. It gives the sibling time for several elections. For an unreachable sibling, the delay is
+     * {@link #UNREACHABLE_RANK_MS}.
      */
-    private static final long FORMER_RANK_MS = 30_000;
+    private static final long STALE_DATA_RANK_MS = 30_000;
 
-    private static final long UNREACHED_RANK_MS = 10_000;
+    private static final long UNREACHABLE_RANK_MS = 10_000;
 
     private final ClusterState state;
 
@@ -31,28 +31,29 @@ final class ElectionRank {
         this.state = state;
     }
 
-    /** {@code timesOvertaken}: how many own elections in a row were overtaken. Each doubles the time for a standing sibling. */
-    long delayMs(int timesOvertaken) {
-        long delayMs = state.nodes().stream().anyMatch(this::mayBeAhead) ? UNREACHED_RANK_MS : 0;
+    /** Each of this replica's consecutive superseded elections doubles the delay for a campaigning sibling. */
+    long delayMs(int timesSuperseded) {
+        long delayMs = state.nodes().stream().anyMatch(this::mayBeAhead) ? UNREACHABLE_RANK_MS : 0;
         for (Node node : state.nodes()) {
             if (isAhead(node)) {
-                delayMs += rankMs(node, timesOvertaken);
+                delayMs += rankMs(node, timesSuperseded);
             }
         }
         return delayMs;
     }
 
-    private long rankMs(Node ahead, int timesOvertaken) {
-        if (isFromBefore()) {
-            return ahead.isFailing() ? UNREACHED_RANK_MS : FORMER_RANK_MS;
+    private long rankMs(Node ahead, int timesSuperseded) {
+        if (hasStaleData()) {
+            return ahead.isFailing() ? UNREACHABLE_RANK_MS : STALE_DATA_RANK_MS;
         }
-        if (ahead.newest == null) {
+        if (ahead.lastStamp == null) {
             return FOREIGN_RANK_MS;
         }
-        return ahead.newest.standing() && ahead.openLink() != null ? STANDING_RANK_MS << Math.min(timesOvertaken, DOUBLINGS_MOST) : RANK_MS;
+        return ahead.lastStamp.campaigning() && ahead.openLink() != null
+                ? CAMPAIGNING_RANK_MS << Math.min(timesSuperseded, MAX_DOUBLINGS) : RANK_MS;
     }
 
-    /** How many siblings are ahead. */
+    /** The number of siblings that are ahead. */
     int rank() {
         int rank = 0;
         for (Node node : state.nodes()) {
@@ -62,16 +63,16 @@ final class ElectionRank {
     }
 
     /**
-     * Whether a sibling may stand, too. A replica with old data also waits for siblings that it cannot reach just now: only they
-     * may have the changes of the last hours.
+     * Whether a sibling may become a candidate, too. A replica with stale data also waits for unreachable siblings, because they may have
+     * the only copy of the last hours of writes.
      */
-    boolean isRival(Node node) {
-        return isSibling(node) && (!node.isFailing() || isFromBefore());
+    boolean isCompetitor(Node node) {
+        return isSibling(node) && (!node.isFailing() || hasStaleData());
     }
 
-    /** Whether a redis-server or Valkey node may stand, too. */
-    boolean hasForeignRival() {
-        return state.nodes().stream().anyMatch(node -> isRival(node) && node.newest == null);
+    /** Whether a Redis or Valkey node may become a candidate, too. */
+    boolean hasForeignCompetitor() {
+        return state.nodes().stream().anyMatch(node -> isCompetitor(node) && node.lastStamp == null);
     }
 
     private boolean isSibling(Node node) {
@@ -79,36 +80,35 @@ final class ElectionRank {
     }
 
     /**
-     * Whether this node's data is from a file or an earlier primary, and it was never in step with the one that failed. That does not
-     * matter with a stored in-sync set.
+     * Whether this node has its data from a file or an earlier primary, and was never in sync with the failed one. A stored in-sync set
+     * makes that irrelevant.
      */
-    private boolean isFromBefore() {
+    private boolean hasStaleData() {
         return !state.data.replication().linked() && state.records.own() == null;
     }
 
     /**
-     * Whether a sibling that this node has not heard since its start may have newer data. This matters only if this node's own
-     * data is from a file or an earlier primary. The nodes file proves nothing about the sibling. If the file marks it as
-     * failed, the sibling may only have stalled, and may have all data. The primary that the file names for it may be out of
-     * date.
+     * Whether a sibling that has sent nothing since this node started may have newer data. This matters only if this node's own data is
+     * stale. The nodes file proves nothing about the sibling: one that is marked as failed may only have stalled and have all data, and the
+     * primary that the file records for it may be outdated.
      */
     private boolean mayBeAhead(Node node) {
         Node me = state.myself;
         boolean ofThisShard = node != me && node != me.primary && node.shard().equals(me.shard());
-        return isFromBefore() && ofThisShard && node.dataReceivedMs == 0 && !node.is(NodeFlag.NOFAILOVER);
+        return hasStaleData() && ofThisShard && node.dataReceivedMs == 0 && !node.is(NodeFlag.NOFAILOVER);
     }
 
     boolean isAhead(Node node) {
         Node me = state.myself;
-        if (isRival(node) && state.records.ranks(node, me)) {
-            return state.records.hasMore(node, me) || (!state.records.hasMore(me, node) && comesFirst(node, me));
+        if (isCompetitor(node) && state.records.havePositions(node, me)) {
+            return state.records.hasMore(node, me) || (!state.records.hasMore(me, node) && winsTie(node, me));
         }
-        return isRival(node)
-                && (node.offset > me.offset || (node.offset == me.offset && comesFirst(node, me)));
+        return isCompetitor(node)
+                && (node.offset > me.offset || (node.offset == me.offset && winsTie(node, me)));
     }
 
-    /** Of two replicas with equal data, the priority decides which is first, then the preferred zone, then the smaller ID. */
-    private boolean comesFirst(Node node, Node other) {
+    /** Breaks a tie between replicas with equal data: by priority, then by the preferred zone, then by the smaller ID. */
+    private boolean winsTie(Node node, Node other) {
         if (node.priority != other.priority) {
             return ReplicaPriority.rank(node.priority) < ReplicaPriority.rank(other.priority);
         }

@@ -8,31 +8,30 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The two counters that order all changes of the cluster. The current epoch is the cluster's logical clock: each node takes
- * over the greatest one that it hears, and an election begins by adding one. The config epoch belongs to one primary and is
- * the version of its claims: if two primaries claim a slot, the one with the greater config epoch owns it.
+ * The two counters that order all changes of the cluster. The current epoch is the cluster's logical clock, like a Raft term: each node
+ * adopts the greatest one that it sees, and an election begins by incrementing it. The config epoch is the version of one primary's claims:
+ * if two primaries claim a slot, the greater config epoch wins.
  */
 public final class Epochs {
 
     private final ClusterState state;
     private final Messages messages;
-    private final HigherEpoch higher;
+    private final EpochBump epochBump;
 
-    /** This node's config epoch in each save that is on its way to the disk. */
+    /** This node's config epoch in each save that is in progress, by the generation of the save. */
     private final TreeMap<Long, Long> saving = new TreeMap<>();
 
-    public Epochs(ClusterState state, Messages messages, HigherEpoch higher) {
+    public Epochs(ClusterState state, Messages messages, EpochBump epochBump) {
         this.state = state;
         this.messages = messages;
-        this.higher = higher;
+        this.epochBump = epochBump;
     }
 
     /**
-     * Takes over the current epoch and the config epoch in a member's message. If the config epoch has grown, this node marks
-     * the slots that the sender no longer claims as abandoned. It must not tell others that the sender owns them in the new
-     * epoch.
+     * Adopts the current epoch and the config epoch of a member's message. If the config epoch has grown, the slots that the sender no
+     * longer claims are marked as abandoned, because this node must not advertise them as the sender's in the new epoch.
      */
-    public void heard(Node sender, BusHeader header) {
+    public void onMessage(Node sender, BusHeader header) {
         if (header.currentEpoch() > state.currentEpoch()) {
             state.learnCurrentEpoch(header.currentEpoch());
             state.changed();
@@ -45,9 +44,9 @@ public final class Epochs {
     }
 
     /**
-     * Gives this node the next config epoch without a vote. Returns false if the node already has the greatest one, or must
-     * keep its epoch. An operator's tool needs this when it closes a migrated slot: a vote for each of thousands of slots would
-     * take too long. Two nodes may take the same epoch at once. {@link #partFrom} then separates them.
+     * Gives this node the next config epoch without a vote. Returns false if the node already has the greatest one, or must keep its epoch.
+     * Resharding tools need this when they close a migrated slot, because an election for each of thousands of slots would take too long.
+     * If two nodes take the same epoch at once, {@link #resolveCollision} separates them.
      */
     public boolean bump() {
         if (!mayBump()) {
@@ -59,14 +58,14 @@ public final class Epochs {
     }
 
     boolean mayBump() {
-        return !state.handOver.epochBound && (state.myself.configEpoch() == 0 || state.myself.configEpoch() != greatest());
+        return !state.handOver.epochPinned && (state.myself.configEpoch() == 0 || state.myself.configEpoch() != greatest());
     }
 
     private long greatest() {
         return Math.max(state.currentEpoch(), state.greatestConfigEpoch());
     }
 
-    /** A save begins that holds this node's epoch. */
+    /** Records that a save with this node's epoch has started. */
     public void saving(long generation) {
         saving.put(generation, state.myself.configEpoch());
     }
@@ -77,8 +76,8 @@ public final class Epochs {
     }
 
     /**
-     * A save is on disk. The epoch in it may now be told, and is told to all nodes at once. If an epoch were told earlier
-     * and lost in a crash, all nodes but its owner would remember it, and the owner's claims would look out of date.
+     * Publishes the epoch of a completed save to all nodes at once. If an epoch were published before its save and lost in a crash, all
+     * nodes but its owner would remember it, and the owner's claims would appear outdated.
      */
     public void saved(long generation) {
         Map.Entry<Long, Long> stored = saving.floorEntry(generation);
@@ -89,49 +88,46 @@ public final class Epochs {
         if (stored.getValue() != state.storedConfigEpoch) {
             state.storedConfigEpoch = stored.getValue();
             if (state.storedConfigEpoch == state.myself.configEpoch()) {
-                state.failover.succeeded = null;
+                state.failover.replacedPrimary = null;
             }
             messages.broadcastClaims();
         }
     }
 
     /**
-     * Separates two primaries that have the same config epoch.
+     * Separates two primaries that have the same config epoch (clusterHandleConfigEpochCollision in Redis).
      *
-     * <p>BACKGROUND. An election cannot give one epoch to two nodes, as each needs a majority and a voter has one vote per
-     * epoch. But epochs are also taken without a vote: by {@link #bump} at the end of a migration, by a takeover that an
-     * operator forces, and at the start, where every node of a new cluster has epoch 0 unless it was given another. A
-     * failover may take the same number at that moment. Equal epochs do no harm while the nodes own different slots. But
-     * "the greater epoch owns the slot" decides nothing between equals. Both claimants would keep the slot for ever, every
-     * other node would believe the one that it heard first, and clients would write to both. So equal epochs must not last,
+     * <p>BACKGROUND. An election cannot give one epoch to two nodes, because each needs a majority and a voter has one vote per epoch. But
+     * epochs are also taken without a vote: by {@link #bump} at the end of a migration, by CLUSTER FAILOVER TAKEOVER, and in a new cluster,
+     * where every node has epoch 0 unless it was given another. A failover may take the same number at that moment. Equal epochs are
+     * harmless while the nodes own different slots, but they cannot resolve a conflict. Both claimants would keep the slot forever, every
+     * other node would believe the claim that it received first, and clients would write to both. Equal epochs must therefore not persist,
      * whatever their cause.
      *
-     * <p>BEHAVIOR. The node with the smaller node ID moves: it adds one to the greatest epoch that it knows and takes the
-     * result. A majority must agree first ({@link HigherEpoch}), since a replica of this node may be about to take the same
-     * number with the votes of a majority. The other node does nothing.
+     * <p>BEHAVIOR. The node with the smaller node ID takes the greatest epoch that it knows, plus one. A majority must approve first
+     * ({@link EpochBump}), because a replica of this node may be about to win an election in that epoch. The other node does nothing.
      *
-     * <p>WHY IT ENDS. A node that moves takes a number greater than all that it has heard of, so it leaves the group of
-     * equals for good. The node with the greatest ID in the group never moves. Every other node hears sooner or later from
-     * a member of the group with a greater ID, as each heartbeat carries the epoch. Two nodes that move at the same moment
-     * may meet again in the next number, but their group is smaller by at least the node that stayed. So all epochs differ
-     * after at most as many rounds as there are primaries. If both nodes moved, they could chase each other for ever. If
-     * neither moved, nothing would change.
+     * <p>CONVERGENCE. The new epoch is greater than all that the node has seen, so the node leaves the colliding group permanently. The
+     * node with the greatest ID in the group never changes its epoch. Every other node eventually receives a heartbeat from a member of the
+     * group with a greater ID. Two nodes that change at the same moment may collide again in the next epoch, but their group lacks at least
+     * the node that stayed. All epochs therefore differ after at most as many rounds as there are primaries. If both nodes changed their
+     * epochs, they could collide forever, and if neither did, the collision would remain.
      *
-     * <p>While a hand-over of slots is open, this node keeps its epoch. Nothing is lost, since the two nodes meet again.
-     * It also keeps it during an import. The targets of a rebalance take the same epoch at the same moment, and each further one would
-     * make their sources ask the voters again.
+     * <p>This node keeps its epoch while a hand-over of slots is open, because a later heartbeat detects the collision again. It also keeps
+     * it during an import: the targets of a rebalance take the same epoch at the same moment, and each further epoch would make their
+     * sources query the voters again.
      *
-     * <p>The new number is told to others only when it is on disk (see {@link #saved}).
+     * <p>The new epoch is published only when it is on disk (see {@link #saved}).
      */
-    public void partFrom(Node sender, long senderConfigEpoch) {
+    public void resolveCollision(Node sender, long senderConfigEpoch) {
         Node me = state.myself;
-        if (!me.isPrimary() || !sender.isPrimary() || senderConfigEpoch != me.configEpoch() || state.handOver.epochBound) {
+        if (!me.isPrimary() || !sender.isPrimary() || senderConfigEpoch != me.configEpoch() || state.handOver.epochPinned) {
             return;
         }
         if (sender.id.compareTo(me.id) <= 0 || state.handOver.imports) {
             return;
         }
         state.verbose("WARNING: configEpoch collision with node " + sender + " in " + me.configEpoch());
-        higher.wantAfterGrants();
+        epochBump.requestAfterGrants();
     }
 }

@@ -7,8 +7,8 @@ import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 
 /**
- * The parts that keep the cluster from trusting a primary and its successor at the same time: the pledges of voters, the write
- * lease that a primary derives from them, the record of contested nodes, and the re-election of a contested primary.
+ * The components that prevent split brain between a primary and its successor: the pledges of the voters, the write lease that a primary
+ * derives from them, the record of contested nodes, and the re-election of a contested primary.
  */
 public final class FailoverSafety {
 
@@ -53,39 +53,39 @@ public final class FailoverSafety {
         return lease.isContested();
     }
 
-    /** A node has sent a message that is newer than all before. */
-    public void heard(Node sender, BusHeader header) {
+    /** Handles the newest message of a node. */
+    public void onMessage(Node sender, BusHeader header) {
         if (header.isPrimary()) {
             sender.paused = header.has(BusHeader.PAUSED);
         }
         sender.comparesOwners = header.has(BusHeader.COMPARES_OWNERS);
         sender.abstains = header.has(BusHeader.ABSTAINS);
         boolean behind = header.stamp() != null && header.stamp().behind();
-        sender.waited |= sender.behind && !behind;
+        sender.resumedServing |= sender.behind && !behind;
         sender.behind = behind;
         if (header.isPrimary() && header.ok() && !behind && header.offset() > 0) {
             sender.servedMs = sender.dataReceivedMs;
             sender.servedOffset = header.offset();
         }
-        stepDown.heard(sender, header);
+        stepDown.onMessage(sender, header);
     }
 
-    /** The node now runs redis-server or Valkey. */
+    /** Handles a node that now runs Redis or Valkey. */
     public void becameForeign(Node node) {
         lease.becameForeign(node);
     }
 
-    /** A node has answered a ping on this node's own link. */
-    public void answered(Node node, BusHeader pong) {
+    /** Handles the reply to a ping on this node's outbound link. */
+    public void onPong(Node node, BusHeader pong) {
         if (pong.stamp() == null) {
-            unresolved.answered(node, pong, node.answeredPingSentMs);
-            lease.answeredByForeign();
+            unresolved.onPong(node, pong, node.answeredPingSentMs);
+            lease.onForeignPong();
         } else {
-            lease.answered(node, pong);
+            lease.onPong(node, pong);
         }
     }
 
-    /** The list of voters has another version. */
+    /** Handles a new version of the voter list. */
     public void votersChanged() {
         lease.votersChanged();
         reelection.votersChanged();
@@ -97,7 +97,7 @@ public final class FailoverSafety {
         stepDown.tick();
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     public void step() {
         stepDown.step();
         unresolved.step();
@@ -106,8 +106,8 @@ public final class FailoverSafety {
         reelection.step();
     }
 
-    /** Reports the write lease. To be called after the view was updated. */
-    public void tellLease() {
+    /** Outputs the write lease. Called after the view was updated. */
+    public void publishLease() {
         lease.step();
     }
 }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * The claims of this node that others have returned during its {@link Recall}.
+ * This node's own claims that its peers have returned during {@link NodesFileRecovery}.
  *
- * <p>Either the nodes file is old, or the other node has missed that the slots have gone on. The epoch of a slot only grows, so the file
- * tells which: in the second case it names an owner with a later epoch. In the first case this node takes the claim up again. Its data
- * may be as old as the file, so it is behind until its replicas have answered ({@link StepDown}).
+ * <p>Either the nodes file is outdated, or the peer has missed that the slots have moved on. The epoch of a slot only grows, so the file
+ * distinguishes the cases: in the second, it names an owner with a later epoch. In the first, this node restores the claim. Its data may be
+ * as old as the file, so it is behind until its replicas have replied ({@link StepDown}).
  */
 final class ForgottenClaims {
     private record Claim(long epoch, SlotSet slots) {}
@@ -23,14 +23,14 @@ final class ForgottenClaims {
     private final IntConsumer arrived;
 
     /** The claims of other nodes in the nodes file. */
-    private List<Claim> ofOthers = List.of();
+    private List<Claim> peerClaims = List.of();
 
     private SlotSet ownInFile = SlotSet.EMPTY;
 
     /** A returned claim with an earlier epoch is older than the nodes file. */
     private long earliestEpoch;
 
-    /** The save that has the last claim that this node has taken up; 0 if there is none. */
+    /** The generation of the save that contains the last restored claim; 0 if there is none. */
     private long generation;
 
     ForgottenClaims(ClusterState state, OwnRole role, StepDown stepDown, IntConsumer arrived) {
@@ -40,16 +40,16 @@ final class ForgottenClaims {
         this.arrived = arrived;
     }
 
-    /** To be called while the state is that of the nodes file. */
-    void noteFile() {
+    /** Called while the state still equals the nodes file. */
+    void recordFileState() {
         Node me = state.myself;
-        ofOthers = state.nodes().stream().filter(node -> node != me && node.ownsSlots())
+        peerClaims = state.nodes().stream().filter(node -> node != me && node.ownsSlots())
                 .map(node -> new Claim(node.configEpoch(), node.slots())).toList();
         ownInFile = me.slots();
         earliestEpoch = me.isPrimary() ? me.configEpoch() : state.myConfigEpoch() + 1;
     }
 
-    void returned(PingExtension.ReturnedClaim claim) {
+    void restore(PingExtension.ReturnedClaim claim) {
         Node me = state.myself;
         long epoch = claim.configEpoch();
         if (epoch < Math.max(earliestEpoch, me.configEpoch()) || hasSuccessor(claim)) {
@@ -60,20 +60,20 @@ final class ForgottenClaims {
             return;
         }
         state.warning("The nodes file is older than my claim of slots " + slots + " in epoch " + epoch
-                + ". I take the claim up again, and neither serve nor vote before most other masters have answered");
+                + ". Restoring the claim; I neither serve nor vote until most other masters have replied");
         if (epoch > me.configEpoch() || me.isReplica()) {
-            // in the later epoch, a claim of slots that this node has given away would beat that of their owner
+            // in the later epoch, a claim to slots that this node has given away would override their owner's claim
             state.release(me.slots().minus(slots));
-            lead(claim.shard());
+            becomePrimary(claim.shard());
             state.takeConfigEpoch(epoch);
         }
         state.assign(slots, me);
-        // perhaps no majority knows the claim, so that the source of an imported slot can still win it back
+        // the claim may not have reached a majority, so the source of an imported slot can still win it back
         slots.forEach(arrived);
         generation = state.out.nextGeneration();
         state.changedDurably();
         if (state.data.isPresumed()) {
-            // the files are older than the promise, so any replica with data has more
+            // the files predate cluster-promise, so any replica with data is ahead
             state.data.forgetOffset();
         }
         if (!state.data.isBehind()) {
@@ -88,7 +88,7 @@ final class ForgottenClaims {
 
     private SlotSet withoutLaterOwners(PingExtension.ReturnedClaim claim) {
         SlotSet slots = claim.slots();
-        for (Claim stored : ofOthers) {
+        for (Claim stored : peerClaims) {
             slots = stored.epoch >= claim.configEpoch() ? slots.minus(stored.slots) : slots;
         }
         for (Node owner : state.ownersOf(slots)) {
@@ -97,20 +97,20 @@ final class ForgottenClaims {
         return slots;
     }
 
-    private void lead(String shard) {
+    private void becomePrimary(String shard) {
         Node me = state.myself;
         if (me.isReplica()) {
-            role.lead();
+            role.becomePrimary();
         }
         if (me.shard(shard)) {
-            // the data of that time are those of another shard
+            // the data in the files belongs to another shard
             state.data.becomeNewcomer();
             state.data.forgetOffset();
         }
     }
 
-    /** Whether the nodes file has proven to be old. */
-    boolean any() {
+    /** Whether the nodes file has turned out to be outdated. */
+    boolean isFileOutdated() {
         return generation > 0;
     }
 
@@ -118,14 +118,14 @@ final class ForgottenClaims {
         return state.out.isStored(generation);
     }
 
-    /** No further claim will be returned. */
+    /** Ends the recovery: no further claim will be returned. */
     void end() {
         Node me = state.myself;
-        if (any() && state.data.isBehind()) {
+        if (isFileOutdated() && state.data.isBehind()) {
             state.handOver.regained = me.slots().minus(ownInFile);
             SlotSet gone = ownInFile.minus(me.slots());
             state.ownersOf(gone).forEach(owner -> state.dropKeysFor(owner, gone.and(owner.slots())));
-            // the others name the replicas of this node only now that they believe it
+            // the peers report this node's replicas only now that they accept its claims
             stepDown.begin();
         }
     }

@@ -8,49 +8,45 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /**
- * The write lease: the time until which this primary knows that no replica has been elected in its place. Until then it may
- * acknowledge writes.
+ * The leader lease: the time until which this primary knows that no replica has replaced it, and may acknowledge writes.
  *
- * <p>THE DANGER. A primary that is cut off or stalled learns of its replacement late. In Redis it accepts writes for up to a
- * node timeout, and loses all of them when it hears of its successor.
+ * <p>PROBLEM. A partitioned or stalled primary learns of its replacement late. In Redis, it accepts writes for up to a node timeout, and
+ * loses all of them when it learns of its successor.
  *
- * <p>THE RULE. In its answer to a ping, every voter pledges not to vote against the sender for some time ({@link Pledges}).
- * The voter counts the time from when it received the ping, and the primary from when it sent the ping. So the pledge ends
- * first for the primary. Their clocks need to agree only on the length of a second. If this primary votes, it counts itself.
- * While a majority keeps its pledges, no replica can have the votes of a majority, because at least one voter would
- * belong to both majorities.
+ * <p>RULE. In its reply to a ping, each voter pledges not to vote against the sender for some time ({@link Pledges}). The voter measures
+ * that time from when it received the ping, and the primary from when it sent it, so the pledge expires first at the primary. The clocks
+ * need to agree only on their rate. A primary that is a voter counts itself. While a majority keeps its pledges, no replica can collect a
+ * majority of votes, because any two majorities intersect.
  *
- * <p>WHICH VOTERS COUNT. The pledge of an owner whose own place is contested ({@link UnresolvedElections}) does not count.
- * A redis-server or Valkey node pledges nothing. Its answer counts for one node timeout, because it takes that long to
- * suspect a node, and a node is mostly replaced only when a majority suspects it. That is no guarantee: suspicions are kept
- * for two node timeouts. So in a mixed cluster the lease shortens the time in which writes can be lost, but does not end
- * it.
+ * <p>WHICH VOTERS COUNT. The pledge of a slot owner that is itself contested ({@link UnresolvedElections}) does not count. A Redis or
+ * Valkey node makes no pledges. Its reply counts for one node timeout, because it takes that long to mark a node as PFAIL, and a node is
+ * usually replaced only after a majority has done so. This is no guarantee, because failure reports stay valid for two node timeouts. In a
+ * mixed cluster, the lease therefore shortens the window in which writes can be lost, but does not close it.
  *
- * <p>MANUAL FAILOVER. The replica gets its votes while pledges to this primary are still valid, and this primary may vote for
- * it, too. But the replica does not take over before this primary has paused its writes ({@link ManualFailover}). Until then
- * the lease remains valid.
+ * <p>MANUAL FAILOVER. The replica gets its votes while the pledges to this primary are still valid, and this primary may vote for it, too.
+ * The lease remains safe, because the replica does not take over before this primary has paused its writes ({@link ManualFailover}).
  *
- * <p>CLOCKS may differ in speed by up to three percent. The rule fails if this node's clock stops while other clocks continue,
- * as in a suspended virtual machine whose monotonic clock stops.
+ * <p>CLOCKS may drift by up to three percent. The lease is unsafe if this node's clock stops while other clocks continue, as in a suspended
+ * virtual machine whose monotonic clock stops.
  */
 public final class Lease {
 
     /**
-     * The lease ends earlier than the pledge by this fraction of its length, because clocks run at different speeds. It also
-     * ends {@link #ROUNDING_MS} earlier, because both nodes round to a millisecond.
+     * The lease is shorter than the pledge by the pledge's length divided by this number, to allow for clock drift. It is also
+     * {@link #ROUNDING_MS} shorter, because both nodes round to milliseconds.
      */
-    private static final int DRIFT_SHARE = 16;
+    private static final int DRIFT_DIVISOR = 16;
 
     private static final long ROUNDING_MS = 2;
 
-    /** The end of a lease without pledges. The primary may get pledges again, and then acknowledge what it has written before. */
+    /** The expiry of a lease without pledges. The primary may get pledges again, and then acknowledge its earlier writes. */
     private static final long NO_PLEDGE_MS = 0;
 
     /**
-     * Each answer of a voter moves the end of the lease a little. With many voters, the end is not computed anew for every
-     * answer, but after a pause of one millisecond for each group of this many voters.
+     * Each reply of a voter extends the lease a little. To save work in a large cluster, the expiry is recomputed at most once per
+     * interval, which lasts one millisecond for each group of this many voters.
      */
-    private static final int VOTERS_A_MS = 10;
+    private static final int VOTERS_PER_MS = 10;
 
     /**
      * The pledge of a voter not to vote against this node.
@@ -62,21 +58,21 @@ public final class Lease {
     private final ClusterState state;
     private final UnresolvedElections unresolved;
     private final Map<Node, Pledge> pledges = new WeakHashMap<>();
-    /** The end of the lease that the voters of an earlier version have given. */
-    private long earlierUntilMs;
-    private long toldMs = Long.MIN_VALUE;
+    /** The expiry of the lease that an earlier version of the voter list has granted. */
+    private long previousExpiryMs;
+    private long publishedExpiryMs = Long.MIN_VALUE;
     private long seenChanges = -1;
 
-    /** Before this time, an answer alone does not cause a new computation of the lease. */
-    private long nextMs;
+    /** Before this time, a reply alone does not cause the lease to be recomputed. */
+    private long nextRecomputeMs;
 
     /**
-     * The epoch in which this primary has agreed to its successor in a manual failover; 0 if there is none. The successor takes
-     * over only after this primary has paused its writes.
+     * The epoch in which this primary has consented to its successor in a manual failover; 0 if there is none. The successor takes over
+     * only after this primary has paused its writes.
      */
-    private long agreedEpoch;
+    private long consentEpoch;
 
-    private boolean answered;
+    private boolean renewed;
     private boolean leading;
     private boolean paused;
 
@@ -85,117 +81,122 @@ public final class Lease {
         this.unresolved = unresolved;
     }
 
-    /** A voter has answered a ping on this node's own link. Only the answer to the latest ping counts. */
-    void answered(Node voter, BusHeader pong) {
+    /** Handles a voter's pong on this node's outbound link. Only the reply to the latest ping counts. */
+    void onPong(Node voter, BusHeader pong) {
         BusHeader.Stamp stamp = pong.stamp();
-        if (stamp == null || stamp.answered() == 0 || stamp.answered() != voter.askedSequence) {
+        if (stamp == null || stamp.replyTo() == 0 || stamp.replyTo() != voter.pendingPingSequence) {
             return;
         }
-        voter.askedSequence = 0;
-        unresolved.answered(voter, pong, voter.askedMs);
+        voter.pendingPingSequence = 0;
+        unresolved.onPong(voter, pong, voter.lastPingMs);
         if (stamp.pledgeMs() > 0) {
-            answered = true;
-            long untilMs = voter.askedMs + stamp.pledgeMs() - stamp.pledgeMs() / DRIFT_SHARE - ROUNDING_MS;
+            renewed = true;
+            long untilMs = voter.lastPingMs + stamp.pledgeMs() - stamp.pledgeMs() / DRIFT_DIVISOR - ROUNDING_MS;
             pledges.put(voter, new Pledge(untilMs, unresolved.epochAsOwner(pong)));
         }
     }
 
-    /** A redis-server or Valkey voter has answered a ping. */
-    void answeredByForeign() {
-        answered = true;
+    /** Handles the pong of a Redis or Valkey voter. */
+    void onForeignPong() {
+        renewed = true;
     }
 
-    /** The node now runs redis-server or Valkey, which keeps no pledge of Granary. */
+    /** Drops the pledge of a node that now runs Redis or Valkey, which does not honor it. */
     void becameForeign(Node node) {
         pledges.remove(node);
     }
 
     /**
-     * This node votes for a candidate, or has no vote. The election does not end the lease if the candidate leads only after this primary
-     * has paused its writes, and no earlier election is open.
+     * Called when this node votes for a candidate, or is no voter. The election does not end the lease if the candidate takes over only
+     * after this primary has paused its writes, and no earlier election is unresolved.
      */
-    void agreeTo(Node candidate, BusHeader request) {
-        if (request.spares(state.myself.id) && (!isContested() || unresolved.agrees(state.myself, candidate, request.currentEpoch()))) {
-            agreedEpoch = request.currentEpoch();
+    void consentTo(Node candidate, BusHeader request) {
+        if (request.awaitsPauseOf(state.myself.id)
+                && (!isContested() || unresolved.consents(state.myself, candidate, request.currentEpoch()))) {
+            consentEpoch = request.currentEpoch();
             seenChanges = -1;
         }
     }
 
-    /** Pledges of different versions never add up. The lease keeps its end, unless it had none: the new voters could not outwait that. */
+    /**
+     * Pledges of different versions of the voter list are never combined. The lease keeps its expiry, unless it was unlimited: the new
+     * voters could never wait for that to expire.
+     */
     void votersChanged() {
-        earlierUntilMs = toldMs == Long.MAX_VALUE ? NO_PLEDGE_MS : toldMs;
+        previousExpiryMs = publishedExpiryMs == Long.MAX_VALUE ? NO_PLEDGE_MS : publishedExpiryMs;
         dropPledges();
     }
 
     private void dropPledges() {
         pledges.clear();
-        state.nodes().forEach(node -> node.askedSequence = 0);
+        state.nodes().forEach(node -> node.pendingPingSequence = 0);
     }
 
     /** Whether a replica may have replaced this primary without its consent. */
     boolean isContested() {
         Node me = state.myself;
-        return UnresolvedElections.bars(me, state.storedConfigEpoch) && me.contestedEpoch != agreedEpoch;
+        return UnresolvedElections.isContested(me, state.storedConfigEpoch) && me.contestedEpoch != consentEpoch;
     }
 
-    /** To be called after every input, after the view was updated. Reports the end of the lease if it has changed. */
+    /** Outputs the expiry of the lease if it has changed. Called after every input, after the view was updated. */
     void step() {
-        forgetOldPledges();
-        if (seenChanges == state.changes() && (!answered || state.nowMs < nextMs)) {
+        dropStalePledges();
+        if (seenChanges == state.changes() && (!renewed || state.nowMs < nextRecomputeMs)) {
             return;
         }
-        nextMs = state.nowMs + state.ownerCount() / VOTERS_A_MS;
-        answered = false;
-        seenChanges = state.failover.succeeded == null && state.storedConfigEpoch == state.myself.configEpoch() ? state.changes() : -1;
-        long untilMs = untilMs();
-        if (untilMs != toldMs) {
-            toldMs = untilMs;
+        nextRecomputeMs = state.nowMs + state.ownerCount() / VOTERS_PER_MS;
+        renewed = false;
+        seenChanges = state.failover.replacedPrimary == null && state.storedConfigEpoch == state.myself.configEpoch()
+                ? state.changes() : -1;
+        long untilMs = expiryMs();
+        if (untilMs != publishedExpiryMs) {
+            publishedExpiryMs = untilMs;
             state.out.add(new Output.Lease(untilMs));
         }
     }
 
     /**
-     * Drops all pledges if this node has changed its role, or has ended a pause of its writes for a failover. The voters gave
-     * their pledges to the primary that it was before, so it has to ask them again.
+     * Drops all pledges if this node has changed its role, or has resumed its writes after a pause for a failover. The voters pledged to
+     * its former role, so it must request new pledges.
      */
-    private void forgetOldPledges() {
+    private void dropStalePledges() {
         boolean leads = state.myself.ownsSlots();
         boolean pausedNow = state.failover.pausedOffset >= 0;
         seenChanges = leads != leading || paused != pausedNow ? -1 : seenChanges;
         if (leads != leading || (paused && !pausedNow)) {
             dropPledges();
-            earlierUntilMs = NO_PLEDGE_MS;
-            agreedEpoch = 0;
+            previousExpiryMs = NO_PLEDGE_MS;
+            consentEpoch = 0;
         }
         leading = leads;
         paused = pausedNow;
     }
 
     /**
-     * The end of the lease. While this primary pauses its writes for a failover, the lease keeps its last end, although the
-     * voters take back their pledges when they hear of the pause. The successor has all writes from before the pause, so this
-     * primary may still acknowledge them.
+     * The expiry of the lease. While this primary pauses its writes for a failover, the lease keeps its last expiry, although the voters
+     * withdraw their pledges when they learn of the pause. The successor has all writes from before the pause, so this primary may still
+     * acknowledge them.
      */
-    private long untilMs() {
+    private long expiryMs() {
         Node me = state.myself;
         if (me.isReplica()) {
             return Long.MIN_VALUE;
         }
         if (!me.ownsSlots()) {
             // MIGRATE must not send keys that a successor may have moved
-            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch()) ? NO_PLEDGE_MS : Long.MAX_VALUE;
+            return state.isSource() && UnresolvedElections.isContested(me, me.configEpoch()) ? NO_PLEDGE_MS : Long.MAX_VALUE;
         }
         if (state.failover.pausedOffset >= 0) {
-            return toldMs;
+            return publishedExpiryMs;
         }
         if (!state.data.mayServe()) {
             return Long.MIN_VALUE;
         }
-        // the only voter needs no pledge, so nothing else makes it wait until its election is on disk
-        if (isContested() || state.failover.succeeded != null || state.failover.awaitsRecord) {
+        // a sole voter needs no pledge, so only this check makes it wait until its election is on disk
+        if (isContested() || state.failover.replacedPrimary != null || state.failover.awaitsRecord) {
             return NO_PLEDGE_MS;
         }
-        return Math.max(earlierUntilMs, state.voters.majorityUntilMs(this::endMs, this::countsAsOwner));
+        return Math.max(previousExpiryMs, state.voters.majorityUntilMs(this::pledgeExpiryMs, this::countsAsOwner));
     }
 
     private boolean countsAsOwner(Node voter) {
@@ -203,11 +204,11 @@ public final class Lease {
         return pledge == null || UnresolvedElections.countsAsOwner(voter, pledge.epoch);
     }
 
-    private long endMs(Node voter) {
+    private long pledgeExpiryMs(Node voter) {
         if (voter == state.myself) {
             return Long.MAX_VALUE;
         }
-        if (voter.newest == null && !state.voters.list().isNamed()) {
+        if (voter.lastStamp == null && !state.voters.list().isNamed()) {
             return voter.answeredPingSentMs == 0 ? NO_PLEDGE_MS : voter.answeredPingSentMs + state.settings.nodeTimeoutMs();
         }
         Pledge pledge = pledges.get(voter);

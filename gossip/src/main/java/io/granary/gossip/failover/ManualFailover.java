@@ -5,36 +5,33 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.FailoverOrder;
+import io.granary.gossip.state.FailoverMode;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failover that an operator starts with CLUSTER FAILOVER while the primary is healthy (clusterHandleManualFailover and its
- * neighbours in Redis's cluster_legacy.c). The replica takes over without the loss of a single write, although replication is
- * asynchronous.
+ * The failover that an operator starts with CLUSTER FAILOVER while the primary is healthy (clusterHandleManualFailover and related
+ * functions in Redis's cluster_legacy.c). It loses no write, although replication is asynchronous.
  *
- * <p>STEPS. (1) The replica holds an election in which the others vote although the primary is up (FORCE_ACK). (2) After it has
- * won, it sends MFSTART to its primary. (3) The primary pauses its writes. When the last running write has ended, the
- * replication stream ends at a fixed offset. From then on the primary's messages carry that offset and the flag PAUSED. (4) The
- * replica applies the stream up to that offset and takes over. (5) When the primary hears of its successor, it becomes a
- * replica and redirects the clients whose writes it had paused.
+ * <p>STEPS. (1) The replica holds an election in which the voters vote although the primary is up (FORCE_ACK). (2) After it has won, it
+ * sends MFSTART to its primary. (3) The primary pauses its writes. When the last running write has finished, the replication stream ends at
+ * a fixed offset, which the primary's messages carry from then on, with the flag PAUSED. (4) The replica applies the stream up to that
+ * offset and takes over. (5) When the primary learns of its successor, it becomes a replica and redirects the paused clients.
  *
- * <p>WHY THE VOTES COME FIRST. Redis pauses first, so writes wait during the whole failover. Here they wait only during the
- * last steps. The request for votes says that the candidate does not take over before its primary has paused. So a pledge to
- * the primary does not forbid the vote ({@link Pledges}), and the primary continues to acknowledge writes under its lease
- * ({@link Lease}). If a voter is a redis-server or Valkey node, the pause comes first here as well. Such a node pledges
- * nothing. After a vote it also refuses to vote about the same primary for two node timeouts, even if the first election came
- * to nothing.
+ * <p>WHY THE VOTES COME FIRST. Redis pauses first, so writes wait during the whole failover. Here they wait only during the last steps. The
+ * vote request states that the candidate will not take over before its primary has paused. A pledge to the primary therefore does not
+ * forbid the vote ({@link Pledges}), and the primary continues to acknowledge writes under its {@link Lease}. If a voter runs Redis or
+ * Valkey, the pause comes first here as well. Such a voter makes no pledges, and after a vote it refuses to vote about the same primary for
+ * two node timeouts, even if the first election has failed.
  *
- * <p>TIMEOUTS. Each side gives up five seconds after the request for the pause. The replica gives up first, since it began
- * first. The pause itself may last twice as long, so that it outlives any election that began during it. If the replica dies,
- * the primary resumes its writes after those five seconds, as soon as its role is no longer contested ({@link Reelection}).
+ * <p>TIMEOUTS. Each side times out five seconds after the pause was requested. The replica times out first, because it started first. The
+ * pause itself may last twice as long, so that it outlasts any election that started during it. If the replica crashes, the primary resumes
+ * its writes after those five seconds, as soon as it is no longer contested ({@link Reelection}).
  *
- * <p>WITH FORCE, the replica does not ask its primary, which may be gone. It stands for election at once with the data that it
- * has. Only an operator can judge which writes may be lost.
+ * <p>WITH FORCE, the replica does not contact its primary, which may be down, and starts an election at once with the data that it has.
+ * Only an operator can judge which writes may be lost.
  */
 public final class ManualFailover {
 
@@ -44,8 +41,8 @@ public final class ManualFailover {
     private final ClusterState state;
     private final Messages messages;
 
-    /** When this side gives up; -1 while there is no manual failover. */
-    private long endMs = -1;
+    /** When this side times out; -1 while there is no manual failover. */
+    private long deadlineMs = -1;
 
     /** On a replica: the offset at which the stream of its paused primary ends; -1 until the primary has sent it. */
     private long primaryOffset = -1;
@@ -56,18 +53,18 @@ public final class ManualFailover {
     private boolean pausesFirst;
 
     /**
-     * On a replica: the link on which it has asked its primary to pause, null before that. {@code askedEpoch} is the current
-     * epoch when it began to wait for the pause.
+     * On a replica: the link on which it has sent MFSTART, or null. {@code requestEpoch} is the current epoch at the time when it began to
+     * wait for the pause.
      */
-    private @Nullable Link asked;
+    private @Nullable Link requestLink;
 
-    private long askedEpoch;
+    private long requestEpoch;
 
-    /** On a replica: whether it now takes its primary's word that the writes are paused. */
+    /** On a replica: whether it now accepts the PAUSED flag of its primary. */
     private boolean awaitsPause;
 
-    /** On a replica: whether it has all that its primary had. */
-    private boolean complete;
+    /** On a replica: whether it has applied the whole stream of its paused primary. */
+    private boolean caughtUp;
 
     private boolean resume;
 
@@ -77,99 +74,98 @@ public final class ManualFailover {
     }
 
     /**
-     * The failover that an operator has ordered, if this replica may stand for election for it now. If the primary fails before
-     * this replica has all of its data, there is no such failover any more. The replica then stands in a normal election, in
-     * which the voters keep their pledges to the primary.
+     * The mode of the manual failover for which this replica may campaign now. A manual failover ends if the primary fails before this
+     * replica has caught up. The replica then holds a normal election, in which the voters honor their pledges to the primary.
      */
-    FailoverOrder order() {
-        if (endMs < 0 || state.nowMs > endMs || state.failover.successor != null) {
-            return FailoverOrder.NONE;
+    FailoverMode mode() {
+        if (deadlineMs < 0 || state.nowMs > deadlineMs || state.failover.successor != null) {
+            return FailoverMode.NONE;
         }
         if (forced) {
-            return FailoverOrder.FORCED;
+            return FailoverMode.FORCED;
         }
         Node primary = state.myself.primary;
-        boolean stands = complete || (!pausesFirst && primary != null && !primary.is(NodeFlag.FAIL));
-        return stands ? FailoverOrder.AGREED : FailoverOrder.NONE;
+        boolean eligible = caughtUp || (!pausesFirst && primary != null && !primary.is(NodeFlag.FAIL));
+        return eligible ? FailoverMode.COORDINATED : FailoverMode.NONE;
     }
 
-    /** An operator wants this replica to take over in agreement with its primary, to which there is a link. */
+    /** Starts a failover that this replica coordinates with its primary, to which it has a link. */
     void begin() {
         reset();
-        endMs = state.nowMs + TIMEOUT_MS;
+        deadlineMs = state.nowMs + TIMEOUT_MS;
         state.notice("Manual failover user request accepted.");
         pausesFirst = state.voters.all().stream().anyMatch(node -> node != state.myself && node.isForeign());
         if (pausesFirst) {
-            askForPause();
+            requestPause();
         }
     }
 
-    /** An operator wants this replica to take over without asking its primary. */
+    /** Starts a failover without contacting the primary. */
     void force() {
         reset();
-        endMs = state.nowMs + TIMEOUT_MS;
+        deadlineMs = state.nowMs + TIMEOUT_MS;
         forced = true;
         state.notice("Forced failover user request accepted.");
     }
 
     /**
-     * This replica has the votes of a majority. Returns whether it may take over now. If its primary has to pause its writes
-     * first, the replica asks it to.
+     * Called when this replica has a majority of votes. Returns whether it may take over now. If its primary must pause its writes first,
+     * requests the pause.
      */
-    boolean mayLead() {
-        if (!forced && !complete) {
-            askForPause();
+    boolean mayTakeOver() {
+        if (!forced && !caughtUp) {
+            requestPause();
         }
-        return forced || complete;
+        return forced || caughtUp;
     }
 
     /**
-     * This replica does not have the votes of a majority, or has lost them. Only these votes keep a primary that restarts from getting a
-     * new lease. So an earlier pause proves nothing in the next election, and the primary has to tell of its pause again.
+     * Called while this replica has no majority of votes. Only these votes prevent a restarted primary from getting a new lease. An earlier
+     * pause therefore proves nothing in the next election, and the primary must report its pause again.
      */
-    void lacksMajority() {
+    void onNoMajority() {
         if (!pausesFirst) {
-            forgetPause();
+            resetPause();
         }
     }
 
-    private void forgetPause() {
+    private void resetPause() {
         awaitsPause = false;
         primaryOffset = -1;
-        complete = false;
+        caughtUp = false;
     }
 
-    /** Asks the primary to pause its writes, once on each connection. */
-    private void askForPause() {
+    /** Sends MFSTART to the primary, once per connection. */
+    private void requestPause() {
         Node primary = state.myself.primary;
         Link link = primary == null ? null : primary.openLink();
-        if (link == null || (link == asked && awaitsPause)) {
+        if (link == null || (link == requestLink && awaitsPause)) {
             return;
         }
         awaitsPause = true;
-        askedEpoch = state.currentEpoch();
-        // A paused primary repeats its offset by itself. Another request would make its pause longer.
-        if (link != asked) {
-            endMs = asked == null ? state.nowMs + TIMEOUT_MS : endMs;
-            asked = link;
+        requestEpoch = state.currentEpoch();
+        // A paused primary repeats its offset by itself. Another request would extend its pause.
+        if (link != requestLink) {
+            deadlineMs = requestLink == null ? state.nowMs + TIMEOUT_MS : deadlineMs;
+            requestLink = link;
             messages.startManualFailover(link);
         }
     }
 
-    /** A node asks this primary to pause its writes. Only requests of its own replicas are accepted. */
-    public void requested(Node replica) {
+    /** Handles MFSTART. This primary accepts it only from its own replicas. */
+    public void onPauseRequest(Node replica) {
         if (replica.primary != state.myself || !state.myself.isPrimary()) {
             return;
         }
         reset();
-        endMs = state.nowMs + TIMEOUT_MS;
+        deadlineMs = state.nowMs + TIMEOUT_MS;
         state.failover.successor = replica;
         resume = false;
         state.notice("Manual failover requested by replica " + replica + ".");
         state.out.add(new Output.PauseWrites(PAUSE_MS));
     }
 
-    /** All running writes have ended. The replication stream ends at this offset. */
+    /** Called when all running writes have finished. The replication stream ends at this offset. */
     public void paused(long offset) {
         if (state.failover.successor != null) {
             state.failover.pausedOffset = offset;
@@ -178,12 +174,12 @@ public final class ManualFailover {
     }
 
     /**
-     * A node has sent a message. If this replica has asked its primary to pause and the primary has done so, its message
-     * contains the offset that the replica has to reach.
+     * Handles the newest message of a node. Once the primary has paused at this replica's request, its messages contain the offset that the
+     * replica must reach.
      */
-    public void heard(Node sender, BusHeader header) {
+    public void onMessage(Node sender, BusHeader header) {
         boolean awaited = awaitsPause && primaryOffset < 0 && sender == state.myself.primary;
-        if (awaited && header.has(BusHeader.PAUSED) && header.currentEpoch() >= askedEpoch) {
+        if (awaited && header.has(BusHeader.PAUSED) && header.currentEpoch() >= requestEpoch) {
             primaryOffset = header.offset();
             state.notice("Received replication offset for paused master manual failover: " + primaryOffset);
             state.out.add(new Output.AwaitOffset(primaryOffset));
@@ -191,17 +187,17 @@ public final class ManualFailover {
         }
     }
 
-    /** To be called when this replica may have applied more of the replication stream. */
+    /** Called when this replica may have applied more of the replication stream. */
     public void step() {
         ReplicationStatus own = state.data.replication();
-        if (!complete && primaryOffset >= 0 && own.linked() && own.offset() >= primaryOffset) {
-            complete = true;
+        if (!caughtUp && primaryOffset >= 0 && own.linked() && own.offset() >= primaryOffset) {
+            caughtUp = true;
             state.notice("All master replication stream processed, manual failover can start.");
         }
     }
 
     public void tick() {
-        if (endMs >= 0 && state.nowMs > endMs) {
+        if (deadlineMs >= 0 && state.nowMs > deadlineMs) {
             state.warning("Manual failover timed out.");
             reset();
         } else if (state.failover.pausedOffset >= 0) {
@@ -220,17 +216,17 @@ public final class ManualFailover {
     /** Ends the manual failover on this node, whether it has succeeded or not. */
     void reset() {
         resume |= state.failover.successor != null;
-        endMs = -1;
+        deadlineMs = -1;
         state.failover.successor = null;
         forced = false;
         pausesFirst = false;
-        asked = null;
-        forgetPause();
+        requestLink = null;
+        resetPause();
         state.failover.pausedOffset = -1;
     }
 
-    /** Resumes paused writes. To be called after the view was updated, because the new view may redirect them to another node. */
-    public void tellResumption() {
+    /** Resumes paused writes. Called after the view was updated, because the new view may redirect them to another node. */
+    public void publishResume() {
         if (resume) {
             resume = false;
             state.out.add(new Output.ResumeWrites());

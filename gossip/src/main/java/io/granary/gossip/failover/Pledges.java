@@ -8,46 +8,46 @@ import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
- * What this node, as a voter, has pledged to primaries. After it has answered a primary's ping, it does not vote against
- * that primary and reports no refused connection of it for a time ({@link #lengthMs}). Only a replica that waits for its
- * primary to hand over gets a vote at once. {@link Lease} explains what a pledge is worth.
+ * The voter's side of the leader lease. After this node has replied to a primary's ping, it neither votes against that primary nor reports
+ * a refused connection to it for {@link #durationMs}. Only a replica that waits for its primary to pause gets a vote at once. {@link Lease}
+ * explains what a pledge guarantees.
  *
- * <p>A new voter does not know what its predecessor has pledged, or its own process before a restart. So it votes for no
- * candidate until such pledges are over.
+ * <p>A new voter does not know the pledges of its predecessor, or of its own process before a restart. It therefore grants no vote until
+ * such pledges have expired.
  *
- * <p>A primary gets a pledge only when its claim is on this node's disk, in its present config epoch. Otherwise a crash could make all
- * voters forget a successor that has acknowledged writes, and they would elect its predecessor anew ({@link Reelection}).
+ * <p>A primary gets a pledge only when its claim in its current config epoch is on this node's disk. Otherwise a crash could make all
+ * voters forget a successor that has acknowledged writes, and they would re-elect its predecessor ({@link Reelection}).
  */
 public final class Pledges {
 
-    private static final long LEAST_MS = 250;
+    private static final long MIN_DURATION_MS = 250;
 
-    /** The length of a pledge grows with the number of primaries, so that each sends a constant number of pings in a second. */
+    /** The duration of a pledge grows with the number of primaries, so that each sends a constant number of pings per second. */
     private static final long PER_PRIMARY_MS = 10;
 
     /**
-     * A failover waits for the pledges, so they stop growing at this length. In still larger clusters they last {@link
-     * #PER_PRIMARY_LEAST_MS} for each primary: more than the pause between two pings of release 0.1, which knows no such limit.
+     * A failover waits for pledges to expire, so they stop growing at this duration. In even larger clusters they last
+     * {@link #MIN_PER_PRIMARY_MS} per primary, which exceeds the ping interval of release 0.1, where the duration has no such cap.
      */
-    private static final long USUAL_MOST_MS = 2000;
+    private static final long DURATION_CAP_MS = 2000;
 
-    private static final long PER_PRIMARY_LEAST_MS = 4;
+    private static final long MIN_PER_PRIMARY_MS = 4;
 
-    /** The save that has the claim of a primary in a config epoch. */
+    /** The generation of the save that contains a primary's claim in a config epoch. */
     private record SavedClaim(long epoch, long generation) {}
 
     private final ClusterState state;
     private final UnresolvedElections unresolved;
 
-    /** Until when this node has pledged not to vote against each primary. */
-    private final Map<Node, Long> untilMs = new WeakHashMap<>();
+    /** When this node's pledge to each primary expires. */
+    private final Map<Node, Long> expiryMs = new WeakHashMap<>();
 
     private final Map<Node, SavedClaim> claims = new WeakHashMap<>();
 
-    /** The nodes that get no pledge, because a vote against them waits for the end of the last one. */
+    /** The nodes that get no new pledge, because a vote against them waits for the last one to expire. */
     private Set<Node> refused = Set.of();
 
-    /** Since when this node is a voter; -1 while it is none. */
+    /** When this node became a voter; -1 while it is none. */
     private long voterSinceMs = -1;
     private boolean votesAsOwner;
 
@@ -56,20 +56,20 @@ public final class Pledges {
         this.unresolved = unresolved;
     }
 
-    /** How long pledges are, by the number of primaries with slots. */
-    public static long lengthMs(ClusterState state) {
-        return Math.min(longestMs(state), Math.max(USUAL_MOST_MS, PER_PRIMARY_LEAST_MS * state.ownerCount()));
+    /** The duration of a pledge, which depends on the number of primaries with slots. */
+    public static long durationMs(ClusterState state) {
+        return Math.min(maxDurationMs(state), Math.max(DURATION_CAP_MS, MIN_PER_PRIMARY_MS * state.ownerCount()));
     }
 
-    /** How long the pledges of a node of any release may be. */
-    private static long longestMs(ClusterState state) {
-        long wantedMs = Math.max(LEAST_MS, PER_PRIMARY_MS * state.ownerCount());
-        return Math.min(Math.min(wantedMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
+    /** The maximum duration of a pledge by a node of any release. */
+    private static long maxDurationMs(ClusterState state) {
+        long scaledMs = Math.max(MIN_DURATION_MS, PER_PRIMARY_MS * state.ownerCount());
+        return Math.min(Math.min(scaledMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PLEDGE_LIMIT_MS);
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     void step() {
-        // while the list changes, a named voter may inherit the vote of an owner, too
+        // during a change of the voter list, a named voter may also inherit the vote of a slot owner
         boolean wasOwner = votesAsOwner;
         votesAsOwner = state.voters.includesAsOwner(state.myself);
         if (!state.voters.includes(state.myself)) {
@@ -80,24 +80,24 @@ public final class Pledges {
     }
 
     /** Returns for how many milliseconds this node will not vote against the sender of a ping; 0 for no pledge. */
-    public int give(Node primary, BusHeader ping) {
+    public int grant(Node primary, BusHeader ping) {
         primary.renewsLease = primary.ownsSlots() && state.voters.names(state.myself)
-                && state.nowMs - primary.pingReceivedMs < lengthMs(state);
+                && state.nowMs - primary.pingReceivedMs < durationMs(state);
         primary.pingReceivedMs = state.nowMs;
-        if (!deserves(primary, ping) || !storeClaim(primary)) {
+        if (!isEligible(primary, ping) || !storeClaim(primary)) {
             return 0;
         }
-        long lengthMs = lengthMs(state);
-        untilMs.merge(primary, state.nowMs + lengthMs, Math::max);
-        return (int) lengthMs;
+        long durationMs = durationMs(state);
+        expiryMs.merge(primary, state.nowMs + durationMs, Math::max);
+        return (int) durationMs;
     }
 
-    /** Whether only a running save keeps the sender of a ping from getting a pledge. */
+    /** Whether the sender of a ping would get a pledge as soon as the running save completes. */
     public boolean awaitsSave(Node primary, BusHeader ping) {
-        return deserves(primary, ping) && !storeClaim(primary) && state.out.failure() == null;
+        return isEligible(primary, ping) && !storeClaim(primary) && state.out.failure() == null;
     }
 
-    /** Begins to save the claim of a primary if its epoch is new. Returns whether the claim is on disk. */
+    /** Starts to save the claim of a primary if its epoch is new. Returns whether the claim is on disk. */
     private boolean storeClaim(Node primary) {
         SavedClaim claim = claims.get(primary);
         if (claim == null || claim.epoch != primary.configEpoch()) {
@@ -108,10 +108,10 @@ public final class Pledges {
     }
 
     /**
-     * The sender of a ping gets no pledge if a vote against it is already waiting, or if another node may own its slots. A sender that has
-     * paused its writes gets none either: it does not need one, and its successor would have to wait.
+     * The sender of a ping gets no pledge if a vote against it is pending, or if another node may own its slots. Neither does a sender that
+     * has paused its writes: it needs none, and its successor would have to wait.
      */
-    private boolean deserves(Node primary, BusHeader ping) {
+    private boolean isEligible(Node primary, BusHeader ping) {
         return state.voters.includes(state.myself)
                 && ping.stamp() != null
                 && ping.isPrimary()
@@ -120,16 +120,16 @@ public final class Pledges {
                 && !ping.has(BusHeader.PAUSED)
                 && !ping.stamp().behind()
                 && !refused.contains(primary)
-                && !UnresolvedElections.bars(primary, ping.configEpoch())
-                && unresolved.mayGiveWord()
+                && !UnresolvedElections.isContested(primary, ping.configEpoch())
+                && unresolved.mayVoteOrPledge()
                 && !state.handOver.abstains
                 && state.data.mayVote()
-                // the source cannot have heard of a claim that is not stored
+                // the source cannot know of a claim that is not stored yet
                 && ownsWhatItClaims(primary, ping.with(ping.slots().minus(state.open.unstored)));
     }
 
-    /** Refuses pledges to these nodes, and to no others, from now on. */
-    void giveNoMoreTo(Set<Node> nodes) {
+    /** From now on, refuses pledges to exactly these nodes. */
+    void refuseTo(Set<Node> nodes) {
         refused = nodes;
     }
 
@@ -149,17 +149,17 @@ public final class Pledges {
         return true;
     }
 
-    /** Whether this node is still bound by a pledge to that node. */
-    public boolean bind(Node node) {
-        return state.voters.includes(state.myself) && !node.paused && !node.behind && state.nowMs <= untilMs.getOrDefault(node, 0L);
+    /** Whether this node's pledge to a node is still valid. */
+    public boolean isBoundTo(Node node) {
+        return state.voters.includes(state.myself) && !node.paused && !node.behind && state.nowMs <= expiryMs.getOrDefault(node, 0L);
     }
 
     /**
      * Whether a vote for a candidate would break a pledge to its primary, or to an owner of a slot that it claims. The pledge
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
-    boolean forbid(Node candidate, BusHeader request) {
-        if (!state.data.mayVote() || state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
+    boolean forbidsVote(Node candidate, BusHeader request) {
+        if (!state.data.mayVote() || state.nowMs <= voterSinceMs + 2 * maxDurationMs(state)) {
             return true;
         }
         // no voter confirms the claim of a node that is behind, so only its replica can continue that claim
@@ -167,11 +167,11 @@ public final class Pledges {
             return true;
         }
         Node primary = candidate.primary;
-        if (primary != null && bind(primary) && !request.spares(primary.id)) {
+        if (primary != null && isBoundTo(primary) && !request.awaitsPauseOf(primary.id)) {
             return true;
         }
         for (Node node : state.nodes()) {
-            if (node != candidate && node != primary && bind(node) && node.slots().intersects(request.slots())) {
+            if (node != candidate && node != primary && isBoundTo(node) && node.slots().intersects(request.slots())) {
                 return true;
             }
         }

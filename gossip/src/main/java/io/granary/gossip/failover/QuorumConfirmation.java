@@ -13,38 +13,39 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One question of this node to others, asked until they have answered: do you have on disk that I own what I claim, in my
- * epoch, and have you not voted for another node in my place?
+ * A quorum round by which this node has its claims confirmed. Each node that replies confirms that it has stored this node's claims in this
+ * node's config epoch, and has not voted for a replacement.
  *
- * <p>What a majority has confirmed in this way survives every crash. The question carries this node's current epoch. So a
- * node that has answered votes only in later epochs, and refuses any candidate that claims the same slots in an older one.
+ * <p>A confirmation by a majority survives any crash. The request carries this node's current epoch, so a node that has replied votes only
+ * in later epochs, and rejects any candidate that claims the same slots in an older one.
  *
- * <p>THE SAME MAJORITY ANSWERS TWICE, so that all its members were voters at one moment. Otherwise a voter could confirm, and be replaced
- * by a replica that knows nothing of the question. The voters of that replica call the old voter contested only until it follows its
- * successor. If they confirmed after that, this node would count the old answer with theirs. One round is enough if this node or the old
- * voter takes part in each such election, as among four voters. It is also enough for named voters, which no node replaces.
+ * <p>THE SAME MAJORITY REPLIES TWICE, which proves that all its members were voters at the same time. Otherwise a voter could confirm, and
+ * then be replaced by a replica that knows nothing of the request. The voters of that replica report the old voter as contested only until
+ * it follows its successor. If they confirmed after that, this node would count the old reply together with theirs. One round is enough if
+ * this node or the old voter takes part in every such election, as with four voters. It is also enough for named voters, which are never
+ * replaced.
  *
- * <p>A redis-server or Valkey node does not know the question. Its answer to a later ping counts instead.
+ * <p>Redis and Valkey do not understand the request, so their reply to any later ping counts instead.
  */
 public final class QuorumConfirmation {
 
-    private static final long REMINDER_MS_MAX = 1000;
+    private static final long MAX_RETRY_INTERVAL_MS = 1000;
 
     private final ClusterState state;
     private final Messages messages;
     private final long epoch;
     private long votersVersion;
-    private long askedFrom;
-    private long askedFromMs;
-    private long nextReminderMs;
+    private long roundSequence;
+    private long roundStartMs;
+    private long nextRetryMs;
 
     /** The nodes that have confirmed in this round, each with its config epoch at that time. */
-    private final Map<Node, Long> given = new HashMap<>();
+    private final Map<Node, Long> confirmed = new HashMap<>();
 
-    /** The voters that have confirmed in any earlier round. Each further round adds one at least, so the rounds end. */
-    private final Set<Node> earlier = new HashSet<>();
+    /** The voters that have confirmed in any earlier round. Each further round adds at least one, so the rounds terminate. */
+    private final Set<Node> confirmedEarlier = new HashSet<>();
 
-    /** Begins a question. An answer counts only if its current epoch is at least {@code epoch}. */
+    /** Creates a confirmation in which a reply counts only if its current epoch is at least {@code epoch}. */
     public QuorumConfirmation(ClusterState state, Messages messages, long epoch) {
         this.state = state;
         this.messages = messages;
@@ -52,102 +53,103 @@ public final class QuorumConfirmation {
         beginRound();
     }
 
-    /** Answers in different versions of the list of voters never add up. */
-    private void dropOldAnswers() {
+    /** Replies from different versions of the voter list are never combined. */
+    private void dropStaleReplies() {
         if (votersVersion != state.voters.list().version()) {
-            earlier.clear();
+            confirmedEarlier.clear();
             beginRound();
         }
     }
 
     private void beginRound() {
         votersVersion = state.voters.list().version();
-        askedFrom = messages.sequence();
-        askedFromMs = state.nowMs;
-        nextReminderMs = state.nowMs;
-        given.clear();
+        roundSequence = messages.sequence();
+        roundStartMs = state.nowMs;
+        nextRetryMs = state.nowMs;
+        confirmed.clear();
     }
 
-    /** Asks the voters that have not answered yet. */
-    public void ask() {
-        ask(state.voters.all());
+    /** Sends the request to the voters that have not replied yet. */
+    public void request() {
+        request(state.voters.all());
     }
 
-    /** As {@link #ask()}, but less often the longer the round takes. Otherwise many moves of slots would keep slow voters busy. */
-    public void remind() {
-        if (state.nowMs >= nextReminderMs) {
-            nextReminderMs = state.nowMs + Math.min(state.nowMs - askedFromMs, REMINDER_MS_MAX);
-            ask();
+    /** Like {@link #request()}, but with a backoff. Otherwise many slot migrations would overload slow voters. */
+    public void retry() {
+        if (state.nowMs >= nextRetryMs) {
+            nextRetryMs = state.nowMs + Math.min(state.nowMs - roundStartMs, MAX_RETRY_INTERVAL_MS);
+            request();
         }
     }
 
-    /** Asks those of these nodes that have not answered yet. */
-    public void ask(Collection<Node> nodes) {
-        dropOldAnswers();
+    /** Sends the request to each of these nodes that has not replied yet. */
+    public void request(Collection<Node> nodes) {
+        dropStaleReplies();
         for (Node node : nodes) {
-            if (node == state.myself || given.containsKey(node) || node.link == null || !node.link.up) {
+            if (node == state.myself || confirmed.containsKey(node) || node.link == null || !node.link.up) {
                 continue;
             }
-            if (node.newest != null) {
-                messages.askForConfirmation(node.link);
+            if (node.lastStamp != null) {
+                messages.requestConfirmation(node.link);
             } else if (node.pingSentMs == 0) {
                 messages.ping(node.link);
             }
         }
     }
 
-    public void answered(Node node, BusHeader pong) {
-        if (pong.requireStamp().answered() > askedFrom && pong.currentEpoch() >= epoch) {
+    public void onPong(Node node, BusHeader pong) {
+        if (pong.requireStamp().replyTo() > roundSequence && pong.currentEpoch() >= epoch) {
             boolean onlyNamed = state.voters.names(node) && !pong.isPrimary();
-            given.put(node, onlyNamed ? UnresolvedElections.NO_OWNER : pong.configEpoch());
+            confirmed.put(node, onlyNamed ? UnresolvedElections.NO_OWNER : pong.configEpoch());
         }
     }
 
-    public boolean isGivenBy(Node node) {
+    public boolean isConfirmedBy(Node node) {
         return node == state.myself
-                || (node.newest == null ? node.answeredPingSentMs > askedFromMs : given.containsKey(node));
+                || (node.lastStamp == null ? node.answeredPingSentMs > roundStartMs : confirmed.containsKey(node));
     }
 
-    /** Whether a majority of these owners has confirmed in any round, also if some of them have become contested since. */
+    /** Whether a majority of these owners has confirmed in any round, even if some of them have become contested since. */
     public boolean isStoredByMajority(List<Node> owners) {
-        dropOldAnswers();
-        return Electorate.ofOwners(owners).isMajority(owner -> isGivenBy(owner) || earlier.contains(owner));
+        dropStaleReplies();
+        return Electorate.ofOwners(owners).isMajority(owner -> isConfirmedBy(owner) || confirmedEarlier.contains(owner));
     }
 
-    /** As {@link #step(List)}, with the present owners. A cluster without voters needs no answer. */
+    /** Like {@link #step(List)}, with the current owners. A cluster without voters needs no reply. */
     public boolean step() {
         return state.voters.isEmpty() || step(state.owners());
     }
 
-    /** Begins the next round if one is needed. Returns whether a majority has confirmed, if these nodes count as the owners of slots. */
+    /** Starts the next round if one is needed. Returns whether a majority has confirmed, taking these nodes as the slot owners. */
     public boolean step(List<Node> owners) {
-        dropOldAnswers();
+        dropStaleReplies();
         if (!state.data.mayVote() || !state.voters.isMajority(owners, this::confirms, this::countsAsOwner)) {
             return false;
         }
         if (isOneRoundEnough(owners)
-                || state.voters.isMajority(owners, this::confirms, node -> countsAsOwner(node) && earlier.contains(node))) {
+                || state.voters.isMajority(owners, this::confirms, node -> countsAsOwner(node) && confirmedEarlier.contains(node))) {
             return true;
         }
         List<Node> voters = state.voters.all(owners);
-        voters.stream().filter(this::isGivenBy).forEach(earlier::add);
+        voters.stream().filter(this::isConfirmedBy).forEach(confirmedEarlier::add);
         beginRound();
-        // The first answer of another voter could only begin a further round. The next tick asks all, in case one of these has failed.
-        ask(voters.stream().filter(earlier::contains).toList());
+        // The first reply of another voter would only start a further round. The next tick queries all voters, in case one of these has
+        // failed.
+        request(voters.stream().filter(confirmedEarlier::contains).toList());
         return false;
     }
 
-    /** Whether the owners beside this node and a replaced one are too few for an election. */
+    /** Whether the owners other than this node and one replaced voter are too few to win an election. */
     private boolean isOneRoundEnough(List<Node> owners) {
         return owners.size() - (owners.contains(state.myself) ? 2 : 1) < Electorate.ofOwners(owners).quorum();
     }
 
     /** A contested primary gets no confirmation, not even its own. */
     private boolean confirms(Node voter) {
-        return voter == state.myself ? !UnresolvedElections.bars(voter, voter.configEpoch()) : isGivenBy(voter);
+        return voter == state.myself ? !UnresolvedElections.isContested(voter, voter.configEpoch()) : isConfirmedBy(voter);
     }
 
     private boolean countsAsOwner(Node voter) {
-        return UnresolvedElections.countsAsOwner(voter, given.getOrDefault(voter, voter.configEpoch()));
+        return UnresolvedElections.countsAsOwner(voter, confirmed.getOrDefault(voter, voter.configEpoch()));
     }
 }

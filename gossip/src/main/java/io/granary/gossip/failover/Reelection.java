@@ -3,7 +3,7 @@ package io.granary.gossip.failover;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.Output;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.FailoverOrder;
+import io.granary.gossip.state.FailoverMode;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
@@ -12,20 +12,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a primary whose place is contested becomes sure of it again: it stands for election itself.
+ * The election in which a contested primary runs for its own role again.
  *
- * <p>A replica of this primary got votes, and no result is known. Then no node gives this primary a pledge, since the
- * replica may have won (see {@link UnresolvedElections}). It would not help to wait until the replica says that it has not
- * won, as the replica may never come back. So the primary asks for votes in a new epoch. Voters that have heard of a
- * successor refuse. If a majority has not heard of one, no successor has ever got a lease, so none has acknowledged a
- * write. Once elected, the primary has claims of a greater epoch than the successor's, and the successor steps down when it
- * hears them.
+ * <p>A replica of this primary has received votes, and the result is unknown. No voter gives this primary a pledge, because the replica may
+ * have won (see {@link UnresolvedElections}). Waiting for the replica to report the result would not help, because it may never come back.
+ * The primary therefore requests votes in a new epoch. Voters that know of a successor refuse. If a majority knows of none, no successor
+ * has ever held a lease, so none has acknowledged a write. Once re-elected, the primary has a greater config epoch than any successor,
+ * which steps down when it receives the primary's claims.
  *
- * <p>Unless the primary is a named voter, its own vote does not count then, since it may have lost its place: it needs a majority from the
- * other voters. If there are too few, it waits for its replicas to answer (see {@link UnresolvedElections}).
+ * <p>Unless the primary is a named voter, its own vote does not count, because it may have been replaced: it needs a majority from the
+ * other voters. If there are too few, it waits for its replicas to reply (see {@link UnresolvedElections}).
  *
- * <p>In the same way a primary gets slots that no node owns, if it has their data (see {@code HandOver}). It also gets a greater
- * epoch for an open claim, if a node of the other side may have won these slots unheard.
+ * <p>A primary uses the same election to acquire slots without an owner, if it has their data (see {@code HandOver}), and to get a greater
+ * epoch for an open claim, if a node of the other shard may have won these slots unnoticed.
  */
 public final class Reelection {
 
@@ -37,18 +36,18 @@ public final class Reelection {
     private final Votes votes;
     private final Map<Node, Long> voters = new HashMap<>();
 
-    /** The slots that this primary wants to win in addition to its own; null if there are none. */
-    private @Nullable Wanted wanted;
+    /** The slots that this primary runs for in addition to its own; null if there are none. */
+    private @Nullable ExtraSlots extra;
 
-    private boolean wonWanted;
+    private boolean wonExtraSlots;
 
     /** The epoch of the current election; 0 if there is none. */
     private long epoch;
 
-    /** When this primary asks for votes next; -1 if it needs no election. */
-    private long askMs = -1;
+    /** When this primary next requests votes; -1 if it needs no election. */
+    private long nextElectionMs = -1;
 
-    private record Wanted(SlotSet slots, long epoch, Node rival) {}
+    private record ExtraSlots(SlotSet slots, long epoch, Node counterpart) {}
 
     public Reelection(ClusterState state, Messages messages, UnresolvedElections unresolved, Votes votes) {
         this.state = state;
@@ -58,35 +57,35 @@ public final class Reelection {
     }
 
     /**
-     * Stands for election from now on, to get slots in addition to its own. This primary has the data of these slots. Either no
-     * node claims them any more, or their owner has said that it will not take them.
+     * Starts to campaign for slots in addition to this primary's own. This primary has their data, and either no node claims them any more,
+     * or their owner has refused them.
      *
-     * @param epoch a voter refuses if it knows a node that got the slots in this epoch or a later one
-     * @param rival the node whose successor might be elected with these slots
+     * @param epoch a voter refuses if it knows a node that acquired the slots in this epoch or a later one
+     * @param counterpart the other primary of the hand-over, whose successor might be elected with these slots
      */
-    public void want(SlotSet slots, long epoch, Node rival) {
-        wanted = new Wanted(slots, epoch, rival);
-        wonWanted = false;
+    public void campaignFor(SlotSet slots, long epoch, Node counterpart) {
+        extra = new ExtraSlots(slots, epoch, counterpart);
+        wonExtraSlots = false;
         this.epoch = 0;
-        askMs = state.nowMs;
+        nextElectionMs = state.nowMs;
     }
 
-    public void wantNoMore() {
-        wanted = null;
-        wonWanted = false;
+    public void dropExtraSlots() {
+        extra = null;
+        wonExtraSlots = false;
     }
 
-    public boolean wants() {
-        return wanted != null;
+    public boolean hasExtraSlots() {
+        return extra != null;
     }
 
-    /** Whether this primary has won the slots that it wanted. */
-    public boolean hasWonWanted() {
-        return wonWanted;
+    /** Whether this primary has won the additional slots. */
+    public boolean hasWonExtraSlots() {
+        return wonExtraSlots;
     }
 
-    /** A node has voted; returns whether it was in this election. */
-    public boolean voted(Node voter, BusHeader vote) {
+    /** Records a vote. Returns whether it belongs to this election. */
+    public boolean onVote(Node voter, BusHeader vote) {
         if (epoch == 0 || vote.currentEpoch() != epoch) {
             return false;
         }
@@ -94,82 +93,84 @@ public final class Reelection {
         return true;
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     void step() {
         Node me = state.myself;
-        boolean needed = UnresolvedElections.bars(me, me.configEpoch()) || (wanted != null && !wonWanted) || needsLaterClaim()
-                || unresolved.isDoubted();
+        boolean needed = UnresolvedElections.isContested(me, me.configEpoch()) || (extra != null && !wonExtraSlots) || needsLaterClaim()
+                || unresolved.isStillReportedContested();
         if (!me.ownsSlots() || !needed || state.failover.successor != null || !state.data.mayServe()
-                || (state.handOver.epochBound && state.handOver.rival == null && wanted == null)) {
+                || (state.handOver.epochPinned && state.handOver.counterpart == null && extra == null)) {
             epoch = 0;
-            askMs = -1;
-        } else if (askMs < 0) {
-            // Leave the replica's election time to end. A replica that wins tells all nodes at once.
-            askMs = state.nowMs + 2 * Pledges.lengthMs(state) + state.random.nextInt(RETRY_MS / 4);
+            nextElectionMs = -1;
+        } else if (nextElectionMs < 0) {
+            // Give the replica's election time to finish. A replica that wins announces it to all nodes at once.
+            nextElectionMs = state.nowMs + 2 * Pledges.durationMs(state) + state.random.nextInt(RETRY_MS / 4);
         } else if (epoch != 0 && unresolved.isMajority(voters, 0) && !mayTakeFromSuccessor()) {
             win();
-        } else if (state.nowMs >= askMs) {
-            ask();
+        } else if (state.nowMs >= nextElectionMs) {
+            startElection();
         }
     }
 
-    /** Whether only a greater epoch protects the open claim of this primary against a silent node of the other side. */
+    /** Whether the open claim of this primary needs a greater epoch, as protection against an unreachable node of the other shard. */
     private boolean needsLaterClaim() {
-        Node rival = state.handOver.rival;
-        return rival != null && unresolved.mayHideWinner(rival, state.myself.configEpoch()) && !unresolved.isOpenOver(rival);
+        Node counterpart = state.handOver.counterpart;
+        return counterpart != null && unresolved.mayHideWinner(counterpart, state.myself.configEpoch())
+                && !unresolved.mayHaveUnknownSuccessor(counterpart);
     }
 
     /**
-     * Whether the slots of an open hand-over may belong to a successor of the other primary. One of that primary's replicas may
-     * have been elected, and this node may not have heard of it yet.
+     * Whether the slots of an open hand-over may belong to a successor of the other primary. One of its replicas may have been elected
+     * without this node's knowledge.
      */
     private boolean mayTakeFromSuccessor() {
-        Node rival = wanted == null ? state.handOver.rival : wanted.rival;
-        return rival != null && unresolved.isOpenOver(rival);
+        Node counterpart = extra == null ? state.handOver.counterpart : extra.counterpart;
+        return counterpart != null && unresolved.mayHaveUnknownSuccessor(counterpart);
     }
 
-    private void ask() {
-        askMs = state.nowMs + RETRY_MS + state.random.nextInt(RETRY_MS);
-        // a new epoch would end the election of a replica that may still win
-        if (!votes.canBeStored() || !unresolved.canBeWon() || !state.voters.isMajority(node -> !node.isFailing())) {
+    private void startElection() {
+        nextElectionMs = state.nowMs + RETRY_MS + state.random.nextInt(RETRY_MS);
+        // a new epoch would abort the election of a replica that may still win
+        if (!votes.canPersist() || !unresolved.canBeWon() || !state.voters.isMajority(node -> !node.isFailing())) {
             return;
         }
         voters.clear();
-        long inEpoch = state.beginNextEpoch();
-        epoch = inEpoch;
+        long electionEpoch = state.beginNextEpoch();
+        epoch = electionEpoch;
         Runnable ownVote = () -> voters.put(state.myself, state.myself.configEpoch());
         if (!state.voters.names(state.myself)) {
-            // An owner votes for itself without a condition. That vote is on disk before another node is asked.
+            // A slot owner votes for itself unconditionally. That vote is on disk before any request is sent.
             ownVote.run();
             state.votedIn(epoch);
         }
-        String reason = wanted != null ? "Slots " + wanted.slots + " have no owner"
-                : needsLaterClaim() ? "A silent node may have won the slots that I claim" : "A replica of mine was voted for";
-        state.notice(reason + ": asking for votes myself in epoch " + epoch + ".");
-        // a voter refuses if another node has got one of the slots in the config epoch of the request, or a later one
-        BusHeader request = wanted == null ? messages.voteRequest(FailoverOrder.NONE, state.myself.slots())
-                : messages.voteRequest(FailoverOrder.NONE, state.myself.slots().plus(wanted.slots)).with(wanted.epoch);
-        votes.request(state.voters.all().stream().filter(node -> node.newest != null).toList(), request, () -> epoch == inEpoch, ownVote);
+        String reason = extra != null ? "Slots " + extra.slots + " have no owner"
+                : needsLaterClaim() ? "An unreachable node may have won the slots that I claim" : "One of my replicas has received votes";
+        state.notice(reason + ": starting a re-election for epoch " + epoch + ".");
+        // a voter refuses if another node has acquired one of the slots in the config epoch of the request, or a later one
+        BusHeader request = extra == null ? messages.voteRequest(FailoverMode.NONE, state.myself.slots())
+                : messages.voteRequest(FailoverMode.NONE, state.myself.slots().plus(extra.slots)).with(extra.epoch);
+        votes.request(state.voters.all().stream().filter(node -> node.lastStamp != null).toList(), request, () -> epoch == electionEpoch,
+                ownVote);
     }
 
-    /** The list of voters has another version, so the election begins anew. */
+    /** Restarts the election, because the voter list has a new version. */
     void votersChanged() {
         if (epoch != 0) {
             epoch = 0;
-            askMs = state.nowMs;
+            nextElectionMs = state.nowMs;
         }
     }
 
     private void win() {
         Node me = state.myself;
-        if (UnresolvedElections.bars(me, me.configEpoch())) {
+        if (UnresolvedElections.isContested(me, me.configEpoch())) {
             state.out.add(new Output.Reelected(epoch));
             state.failover.wonTerm = epoch;
         }
         state.takeConfigEpoch(epoch);
-        unresolved.decided(me, epoch);
+        unresolved.contestShardOf(me, epoch);
         epoch = 0;
-        wonWanted = wanted != null;
-        state.notice("I stay the master of my slots: configEpoch set to " + me.configEpoch());
+        wonExtraSlots = extra != null;
+        state.notice("Re-election won, I remain the master: configEpoch set to " + me.configEpoch());
     }
 }

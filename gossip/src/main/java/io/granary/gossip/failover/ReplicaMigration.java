@@ -11,19 +11,18 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replica migration: this replica leaves a primary that has other replicas for a primary that has lost its last one
- * (clusterHandleSlaveMigration in Redis's cluster_legacy.c; "Replica migration" in the cluster specification). So a few spare
- * replicas anywhere protect the whole cluster.
+ * Replica migration: this replica moves from a primary that has other replicas to a primary that has lost its last one
+ * (clusterHandleSlaveMigration in Redis's cluster_legacy.c; "Replica migration" in the cluster specification). A few spare replicas thus
+ * protect the whole cluster.
  *
- * <p>Each replica decides for itself, by what all of them see. An orphaned primary owns slots, has had a replica, and has
- * had none for {@link #DELAY_MS}. That leaves the replicas of a failover time to say which primary they follow now. A
- * failed replica counts until it has been silent for a node timeout, since most come back from a restart. The replica that
- * moves is one of those whose primary has the most working replicas, if that primary keeps at least cluster-migration-barrier
- * of them. Among these, it is the one after whose move the fewest shards lie in one availability zone, then the one with the
- * smallest name. Nodes may disagree for a moment, so two replicas may move at once. That does no
- * harm.
+ * <p>Each replica decides on its own, from information that all of them share. An orphaned primary owns slots, has had a replica, and has
+ * had none for {@link #DELAY_MS}. This delay lets the replicas announce their new primary after a failover. A failed replica counts until
+ * it has been silent for a node timeout, because most are only restarting. The replica that moves belongs to a primary with the most
+ * healthy replicas, provided that this primary keeps at least cluster-migration-barrier of them. Ties are broken by the fewest shards left
+ * in a single availability zone, and then by the smallest node ID. Nodes may briefly disagree, so two replicas may move at once, which is
+ * harmless.
  *
- * <p>A replica that is not meant to take over protects no shard. So it does not move, and makes no other replica a spare one.
+ * <p>A replica that is not meant to take over protects no shard. It does not move, and does not make another replica a spare.
  */
 public final class ReplicaMigration {
 
@@ -32,7 +31,7 @@ public final class ReplicaMigration {
     private final ClusterState state;
     private final OwnRole role;
 
-    /** The primaries that should have replicas and have none, each with the time since when. */
+    /** The primaries that should have replicas but have none, each with the time when it was orphaned. */
     private final Map<Node, Long> orphanedMs = new WeakHashMap<>();
 
     public ReplicaMigration(ClusterState state, OwnRole role) {
@@ -41,16 +40,16 @@ public final class ReplicaMigration {
     }
 
     public void tick() {
-        Node mine = state.myself.primary;
+        Node ownPrimary = state.myself.primary;
         ReplicaSettings settings = state.settings.replicas();
-        if (mine == null || !settings.allowMigration() || !protects(state.myself)) {
+        if (ownPrimary == null || !settings.allowMigration() || !protects(state.myself)) {
             return;
         }
         Map<Node, Integer> replicas = countReplicas();
-        Node orphan = noticeOrphans(replicas);
-        int siblings = replicas.getOrDefault(mine, 0);
+        Node orphan = trackOrphans(replicas);
+        int siblings = replicas.getOrDefault(ownPrimary, 0);
         boolean spare = siblings > Math.max(settings.migrationBarrier(), 1);
-        // a replica that its primary does not serve may have the only copy of some writes
+        // a replica that is disconnected from its primary may have the only copy of some writes
         boolean keepsData = settings.writeQuorum() && state.data.replication().silenceMs() > state.settings.nodeTimeoutMs();
         if (orphan != null && state.downReason.isEmpty() && spare && !keepsData && isCandidate(replicas, siblings, orphan)) {
             state.notice("Migrating to orphaned master " + orphan);
@@ -68,7 +67,7 @@ public final class ReplicaMigration {
             Node primary = node.primary;
             if (primary != null && protects(node)) {
                 replicas.merge(primary, 1, Integer::sum);
-            } else if (primary != null && !isGone(node)) {
+            } else if (primary != null && !isLongFailed(node)) {
                 replicas.putIfAbsent(primary, 0);
             }
         }
@@ -79,7 +78,7 @@ public final class ReplicaMigration {
      * Records since when each primary has been an orphan. Returns the first primary that has been one for {@link #DELAY_MS}, or
      * null.
      */
-    private @Nullable Node noticeOrphans(Map<Node, Integer> replicas) {
+    private @Nullable Node trackOrphans(Map<Node, Integer> replicas) {
         Node first = null;
         for (Node node : state.nodes()) {
             if (!node.ownsSlots() || node.is(NodeFlag.FAIL) || !node.hadReplicas || replicas.containsKey(node)) {
@@ -98,39 +97,39 @@ public final class ReplicaMigration {
      * Whether this replica is the one that should move. No primary may have more working replicas than its own, and no replica
      * of a primary with equally many may be a better choice or have a smaller node ID.
      */
-    private boolean isCandidate(Map<Node, Integer> replicas, int most, Node orphan) {
-        Map<Node, Integer> elsewhere = countElsewhere();
-        int own = shardsInOneZone(state.myself, orphan, elsewhere);
+    private boolean isCandidate(Map<Node, Integer> replicas, int maxReplicas, Node orphan) {
+        Map<Node, Integer> inOtherZones = countInOtherZones();
+        int own = shardsInOneZone(state.myself, orphan, inOtherZones);
         for (Node node : state.nodes()) {
             Node primary = node.primary;
             if (primary == null || !protects(node) || primary.is(NodeFlag.FAIL)) {
                 continue;
             }
             int siblings = replicas.getOrDefault(primary, 0);
-            int others = siblings < most ? 0 : shardsInOneZone(node, orphan, elsewhere);
+            int others = siblings < maxReplicas ? 0 : shardsInOneZone(node, orphan, inOtherZones);
             boolean better = others < own || (others == own && node.id.compareTo(state.myself.id) < 0);
-            if (siblings > most || (siblings == most && better)) {
+            if (siblings > maxReplicas || (siblings == maxReplicas && better)) {
                 return false;
             }
         }
         return true;
     }
 
-    /** The number of working replicas of each primary that are in another zone than the primary. */
-    private Map<Node, Integer> countElsewhere() {
-        Map<Node, Integer> elsewhere = new HashMap<>();
+    /** The number of healthy replicas of each primary that are in another zone than the primary. */
+    private Map<Node, Integer> countInOtherZones() {
+        Map<Node, Integer> inOtherZones = new HashMap<>();
         for (Node node : state.nodes()) {
             if (node.primary != null && protects(node) && !node.sharesZone(node.primary)) {
-                elsewhere.merge(node.primary, 1, Integer::sum);
+                inOtherZones.merge(node.primary, 1, Integer::sum);
             }
         }
-        return elsewhere;
+        return inOtherZones;
     }
 
-    /** How many of the two shards lie in one zone if the replica moves to the orphan. */
-    private static int shardsInOneZone(Node replica, Node orphan, Map<Node, Integer> elsewhere) {
+    /** How many of the two shards are confined to one zone after the replica has moved to the orphan. */
+    private static int shardsInOneZone(Node replica, Node orphan, Map<Node, Integer> inOtherZones) {
         Node primary = replica.primary;
-        boolean leavesOne = primary != null && !replica.sharesZone(primary) && elsewhere.getOrDefault(primary, 0) == 1;
+        boolean leavesOne = primary != null && !replica.sharesZone(primary) && inOtherZones.getOrDefault(primary, 0) == 1;
         return (leavesOne ? 1 : 0) + (replica.sharesZone(orphan) ? 1 : 0);
     }
 
@@ -138,7 +137,7 @@ public final class ReplicaMigration {
         return !replica.isFailing() && ReplicaPriority.isMeantToTakeOver(replica.priority, replica.flags);
     }
 
-    private boolean isGone(Node node) {
+    private boolean isLongFailed(Node node) {
         long silentSinceMs = node.dataReceivedMs == 0 ? node.failedMs : node.dataReceivedMs;
         return node.is(NodeFlag.FAIL) && state.nowMs - silentSinceMs > state.settings.nodeTimeoutMs();
     }

@@ -16,176 +16,176 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How a primary that has started again without all of its data gives up its role.
+ * Makes a primary that has restarted without all of its data give up its role.
  *
- * <p>THE DANGER. A primary that crashed and restarts at once claims its slots as if nothing had happened. But it is empty,
- * or as old as its last snapshot. Its replicas have all data; they ask it for a sync and copy the loss.
+ * <p>PROBLEM. A primary that crashes and restarts at once claims its slots as if nothing had happened, but it is empty or as old as its
+ * last snapshot. Its replicas, which have all data, would resynchronize from it and lose their data, too.
  *
- * <p>THE RULE. As long as a replica may have more, such a primary is behind: it serves no client and no replica. It tells
- * other Granary nodes that it is behind, and what it still has. If a replica has more, they treat the primary as failed:
- * they suspect it at once, give it no pledge, and are not bound by pledges to the process that died. Redis and Valkey
- * nodes get no answer from which they could conclude that it is healthy. If a replica has more, this primary tells them
- * that it has failed. So the replica takes over within moments, and the primary follows it. The primary may have a new
- * address, so it pings all nodes to tell them. A replica that has no more data does not stand and gets no vote, even if the
- * primary is found failed for another reason: after all nodes of a shard have crashed, the one with the latest snapshot
- * shall lead. The primary keeps its vote, because votes and pledges do not depend on data. What it says of itself counts
- * like the suspicion of another node, and its vote for its own replica counts like any other. In a small cluster there may
- * be no other voter.
+ * <p>RULE. While a replica may have more data, such a primary is <em>behind</em>: it serves neither clients nor replicas. It reports this
+ * state and its offset to the other Granary nodes. If a replica has more data, they treat the primary as failed: they mark it as PFAIL at
+ * once, give it no pledge, and are not bound by their pledges to the crashed process. Redis and Valkey nodes get no reply from which they
+ * could conclude that the primary is healthy, and get a FAIL message about it if a replica has more data. The replica thus takes over
+ * quickly, and the primary follows it. The primary may have a new address, so it pings all nodes. A replica without more data neither
+ * campaigns nor gets votes, even if the primary is marked as failed for another reason: after all nodes of a shard have crashed, the one
+ * with the latest snapshot must become the primary. The primary remains a voter, because votes and pledges do not depend on data. Its
+ * report about itself counts as a failure report, and its vote for its own replica counts like any other, because a small cluster may have
+ * no other voter.
  *
- * <p>THE PREDECESSOR. This primary may have replaced another one that was stalled, and may have ended before the other could
- * follow it. Then the other node has all writes of its time. It still believes that it is the primary, or the nodes file shows
- * it as a failed node without slots. So this primary waits for each failed node of its shard as for its own replicas.
+ * <p>PREDECESSORS. This primary may have replaced a stalled primary, and crashed before that node could follow it. The predecessor then has
+ * all writes of its own term. It still believes that it is the primary, or the nodes file shows it as a failed node without slots. This
+ * primary therefore waits for each failed node of its shard as it does for its replicas.
  *
- * <p>OFFSETS OF DIFFERENT HISTORIES. The predecessor may also have run writes after it was replaced. They were never acknowledged, but its
- * offset may be higher than that of this primary. So each node also tells the epoch in which its history began. A node with an earlier
- * history never has more.
+ * <p>DIVERGENT OFFSETS. The predecessor may also have executed writes after it was replaced. They were never acknowledged, but its offset
+ * may exceed that of this primary. Each node therefore also reports the epoch in which its history began. A node with an earlier history is
+ * never ahead.
  *
- * <p>A FOLDER THAT WAS SET BACK looks like that of the last shutdown. So with a write quorum, each primary starts as behind. Its nodes file
- * may lack a replica, so it also waits for the answers of a majority, which name the nodes of its shard. The folder may even be older than
- * the promise. So no primary lets its replicas sync before these answers, and it is behind as soon as it hears a node with the promise.
+ * <p>A ROLLED-BACK DIRECTORY is indistinguishable from that of the last shutdown. With a write quorum, every primary therefore starts as
+ * behind. Its nodes file may lack a replica, so it also waits for the replies of a majority, which list the nodes of its shard. The
+ * directory may even predate {@code cluster-promise}. No primary therefore lets its replicas sync before these replies, and it is behind as
+ * soon as it receives a message from a node with that setting.
  *
- * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a
- * write quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an
- * operator can decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
- * The wait ends earlier if the nodes that have answered are enough for a {@link Survey}.
+ * <p>IF NO REPLICA TAKES OVER, the primary serves its data once none of these nodes can be ahead of it. Without a write quorum, it also
+ * stops waiting for a node that has been down for long. Otherwise it waits indefinitely, because only an operator can decide to discard
+ * that node's data (CLUSTER FORGET). A refused connection proves nothing, because the machine may be booting. The wait ends earlier if the
+ * replies so far pass the {@link CompletenessCheck}.
  *
- * <p>TWO NODES OF THREE. Without a write quorum, a usual failover does not wait for a failed node either. So where the voters are named,
- * this primary gives such a node up after a moment if a running one {@linkplain PingExtension.Vouched vouches} for its data.
+ * <p>TWO OF THREE NODES. Without a write quorum, a normal failover does not wait for a failed node either. With named voters, this primary
+ * therefore waits only briefly for such a node if a running node {@linkplain PingExtension.Vouched vouches} for its data.
  */
 public final class StepDown {
 
-    private static final long AWAY_LEAST_MS = 60_000;
-    /** The nodes file may call a node failed that runs. It has this time to answer. */
-    private static final long AWAY_IF_VOUCHED_MS = 1000;
-    private static final long COMPLAINT_MS = 10_000;
+    private static final long MIN_DOWNTIME_MS = 60_000;
+    /** The nodes file may mark a running node as failed. The node has this time to reply. */
+    private static final long VOUCHED_DOWNTIME_MS = 1000;
+    private static final long LOG_INTERVAL_MS = 10_000;
 
     private final ClusterState state;
     private final Messages messages;
-    private final Survey survey;
+    private final CompletenessCheck completeness;
 
-    /** The replicas that were heard since the start. */
-    private final Set<Node> heard = new HashSet<>();
+    /** The replicas that have sent a message since the start. */
+    private final Set<Node> seenReplicas = new HashSet<>();
 
     /**
-     * Nodes without slots whose role is not known since the start. The nodes file may be older than their last change: a node that
-     * it shows as a primary, or as a replica of another, may have become a replica of this one.
+     * The nodes without slots that have not reported their role since the start. The nodes file may predate their last change: a node that
+     * it shows as a primary, or as a replica of another primary, may have become a replica of this one.
      */
-    private final Set<Node> unheard = new HashSet<>();
+    private final Set<Node> unknownRoles = new HashSet<>();
 
-    /** The nodes that have answered a message with a sequence number above {@code askedFrom}. */
-    private final Set<Node> answered = new HashSet<>();
-    private long askedFrom;
+    /** The nodes that have replied to a message with a sequence number above {@code startSequence}. */
+    private final Set<Node> replied = new HashSet<>();
+    private long startSequence;
 
-    private boolean heardPromise;
+    private boolean sawPromise;
     private boolean vouched;
-    private boolean whole;
+    private boolean cleanFiles;
     private long sinceMs;
-    private long complainedMs;
+    private long loggedMs;
 
     public StepDown(ClusterState state, Messages messages) {
         this.state = state;
         this.messages = messages;
-        this.survey = new Survey(state, messages);
+        this.completeness = new CompletenessCheck(state, messages);
     }
 
-    /** This node has started. {@code wholeFiles}: with the files of an orderly shutdown. */
-    public void started(boolean wholeFiles) {
-        whole = wholeFiles;
-        boolean doubted = !whole || keepsAllWrites();
-        state.data.start(doubted);
-        if (doubted) {
+    /** Called when this node starts. {@code cleanShutdown} says whether its files are those of a clean shutdown. */
+    public void started(boolean cleanShutdown) {
+        cleanFiles = cleanShutdown;
+        boolean mayLackWrites = !cleanFiles || requiresDurability();
+        state.data.start(mayLackWrites);
+        if (mayLackWrites) {
             begin();
-        } else if (state.myself.ownsSlots() && !hasAnswers()) {
+        } else if (state.myself.ownsSlots() && !hasMajorityReplied()) {
             state.data.presume();
         }
     }
 
-    /** This node may lack writes that it has acknowledged. */
+    /** Enters the state behind, because this node may lack writes that it has acknowledged. */
     void begin() {
-        if (!leadsData()) {
+        if (!isPrimaryWithData()) {
             return;
         }
         state.data.fallBehind();
-        survey.begin();
-        answered.clear();
+        completeness.begin();
+        replied.clear();
         vouched = false;
-        askedFrom = messages.sequence();
+        startSequence = messages.sequence();
         sinceMs = state.nowMs;
-        complainedMs = state.nowMs;
+        loggedMs = state.nowMs;
         for (Node node : state.nodes()) {
-            // a crash may lose the last changes of the nodes file; what an older folder lacks, the majority names
-            boolean related = (!whole && !node.isFailing()) || node.shard().equals(state.myself.shard());
+            // a crash may lose the last changes of the nodes file; the majority reports what an older directory lacks
+            boolean related = (!cleanFiles && !node.isFailing()) || node.shard().equals(state.myself.shard());
             if (node != state.myself && !node.ownsSlots() && related && !node.witness && !node.is(NodeFlag.HANDSHAKE)) {
-                unheard.add(node);
+                unknownRoles.add(node);
             }
             Link link = node.openLink();
-            if (link != null && node.newest != null) {
-                messages.inquire(link);
+            if (link != null && node.lastStamp != null) {
+                messages.probe(link);
             }
         }
         state.changed();
         if (isWaitOver()) {
             serve();
-        } else if (whole) {
-            state.notice("This master serves no client before it knows that no replica has more data (cluster-write-quorum)");
+        } else if (cleanFiles) {
+            state.notice("This master serves no clients until it knows that no replica has more data (cluster-write-quorum)");
         } else {
             state.warning("This master has started without all of its data: it serves no client while a replica may have more");
         }
     }
 
-    /** A node has sent a message that is newer than all before. */
-    void heard(Node sender, BusHeader header) {
-        heardPromise |= header.has(BusHeader.HAS_PROMISE);
-        if (state.data.isPresumed() && heardPromise) {
+    /** Handles the newest message of a node. */
+    void onMessage(Node sender, BusHeader header) {
+        sawPromise |= header.has(BusHeader.HAS_PROMISE);
+        if (state.data.isPresumed() && sawPromise) {
             begin();
         }
         if (state.data.isBehind()) {
-            survey.heard(sender);
+            completeness.onMessage(sender);
         }
-        // a node that still claims the slots of this one is its predecessor, and will follow it as soon as it knows better
+        // a node that still claims this node's slots is its predecessor, and will follow it once it learns of the failover
         if (!header.isPrimary() || !header.slots().intersects(state.myself.slots())) {
-            unheard.remove(sender);
+            unknownRoles.remove(sender);
         }
         if (state.data.isBehind() && !header.isPrimary()) {
-            heard.add(sender);
+            seenReplicas.add(sender);
         }
     }
 
-    /** The newest message of a node is a heartbeat. The nodes of its gossip are known now. */
-    public void told(Node sender, BusMessage.Heartbeat heartbeat) {
+    /** Handles the newest message of a node if it is a heartbeat, after the nodes in its gossip were added to the table. */
+    public void onHeartbeat(Node sender, BusMessage.Heartbeat heartbeat) {
         if (!state.data.isInDoubt()) {
             return;
         }
         BusHeader.Stamp stamp = heartbeat.header().stamp();
-        if (stamp == null || (stamp.answered() > askedFrom && !stamp.sure())) {
-            answered.add(sender);
+        if (stamp == null || (stamp.replyTo() > startSequence && !stamp.confirmation())) {
+            replied.add(sender);
         }
-        survey.told(heartbeat, ReplicationStatus.NO_EPOCH);
+        completeness.onHeartbeat(heartbeat, ReplicationStatus.NO_EPOCH);
         vouched |= heartbeat.extension(PingExtension.Vouched.class) != null;
         for (PingExtension extension : heartbeat.extensions()) {
             Node member = extension instanceof PingExtension.ShardMember(NodeId id) ? state.node(id) : null;
             if (member != null && member != state.myself && member.dataReceivedMs == 0) {
-                unheard.add(member);
+                unknownRoles.add(member);
             }
         }
     }
 
-    /** To be called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
+    /** Called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
     void step() {
-        if (state.data.isPresumed() && (!state.myself.ownsSlots() || hasAnswers())) {
+        if (state.data.isPresumed() && (!state.myself.ownsSlots() || hasMajorityReplied())) {
             state.data.accept(isAlone());
         } else if (state.data.isBehind() && state.myself.isReplica()) {
             state.data.steppedDown();
             announceEnd();
-        } else if (state.data.isBehind() && !leadsData() && !state.data.recalls()) {
+        } else if (state.data.isBehind() && !isPrimaryWithData() && !state.data.isRecovering()) {
             serve();
-        } else if (state.data.isBehind() && heard.stream().anyMatch(this::canReplace)) {
-            messages.admitFailure();
+        } else if (state.data.isBehind() && seenReplicas.stream().anyMatch(this::canReplace)) {
+            messages.announceOwnFailure();
         }
     }
 
-    /** A primary without slots has acknowledged writes, too, if a slot moves key by key. */
-    private boolean leadsData() {
+    /** A primary without slots has acknowledged writes, too, if a slot migrates key by key. */
+    private boolean isPrimaryWithData() {
         return state.myself.ownsSlots()
                 || (state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys());
     }
@@ -201,34 +201,34 @@ public final class StepDown {
         }
         List<Node> awaited = awaited();
         if (isWaitOver()) {
-            state.out.log(whole ? Output.Level.NOTICE : Output.Level.WARNING,
+            state.out.log(cleanFiles ? Output.Level.NOTICE : Output.Level.WARNING,
                     "No replica has more data than this master: it serves what it has");
             serve();
-        } else if (!awaited.isEmpty() && state.nowMs - complainedMs >= COMPLAINT_MS) {
-            complainedMs = state.nowMs;
+        } else if (!awaited.isEmpty() && state.nowMs - loggedMs >= LOG_INTERVAL_MS) {
+            loggedMs = state.nowMs;
             state.warning("Still waiting for node " + awaited.getFirst()
                     + ", which may have more data. If it is lost for good, remove it with CLUSTER FORGET");
         }
     }
 
-    private boolean keepsAllWrites() {
-        return state.settings.replicas().writeQuorum() || heardPromise;
+    private boolean requiresDurability() {
+        return state.settings.replicas().writeQuorum() || sawPromise;
     }
 
     private boolean isWaitOver() {
-        if (state.data.recalls() || (keepsAllWrites() && !hasAnswers())) {
+        if (state.data.isRecovering() || (requiresDurability() && !hasMajorityReplied())) {
             return false;
         }
-        return awaited().isEmpty() || (keepsAllWrites() && state.records.own() != null && survey.isProven(state.myself));
+        return awaited().isEmpty() || (requiresDurability() && state.records.own() != null && completeness.isProven(state.myself));
     }
 
-    /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */
-    private boolean hasAnswers() {
-        return (state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || answered.contains(node)))
-                && (!answered.isEmpty() || state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing()));
+    /** Whether a majority of the voters has replied. A sole voter needs the reply of another node, unless all have failed. */
+    private boolean hasMajorityReplied() {
+        return (state.voters.isEmpty() || state.voters.isMajority(node -> node == state.myself || replied.contains(node)))
+                && (!replied.isEmpty() || state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing()));
     }
 
-    /** Whether this node knows no other one, or all of them have failed and were not heard since its start. */
+    /** Whether this node knows no other node, or all others have failed and sent nothing since its start. */
     private boolean isAlone() {
         return state.nodes().stream().allMatch(node -> node == state.myself || (node.isFailing() && node.dataReceivedMs == 0));
     }
@@ -240,21 +240,21 @@ public final class StepDown {
 
     private void announceEnd() {
         state.changed();
-        messages.endSilence();
-        messages.tellGranaryNodes();
+        messages.replyToForeignNodes();
+        messages.broadcastToGranaryNodes();
     }
 
-    /** The nodes that may have more data than this primary, and must answer or replace it first. */
+    /** The nodes that may have more data than this primary, and must first reply or replace it. */
     public List<Node> awaited() {
         return !state.data.isBehind() ? List.of() : state.nodes().stream()
-                .filter(node -> node.primary == state.myself || unheard.contains(node))
-                .filter(node -> (!heard.contains(node) || state.records.hasMore(node, state.myself)) && !isLost(node)).toList();
+                .filter(node -> node.primary == state.myself || unknownRoles.contains(node))
+                .filter(node -> (!seenReplicas.contains(node) || state.records.hasMore(node, state.myself)) && !isLost(node)).toList();
     }
 
-    /** Whether a node has failed and stayed away for so long that this primary no longer waits for its data. */
+    /** Whether a failed node has been down for so long that this primary no longer waits for its data. */
     private boolean isLost(Node node) {
-        long awayMs = vouched && node.dataReceivedMs == 0 ? AWAY_IF_VOUCHED_MS
-                : Math.max(4 * state.settings.nodeTimeoutMs(), AWAY_LEAST_MS);
-        return node.isFailing() && !keepsAllWrites() && state.nowMs - Math.max(sinceMs, node.dataReceivedMs) > awayMs;
+        long downtimeMs = vouched && node.dataReceivedMs == 0 ? VOUCHED_DOWNTIME_MS
+                : Math.max(4 * state.settings.nodeTimeoutMs(), MIN_DOWNTIME_MS);
+        return node.isFailing() && !requiresDurability() && state.nowMs - Math.max(sinceMs, node.dataReceivedMs) > downtimeMs;
     }
 }

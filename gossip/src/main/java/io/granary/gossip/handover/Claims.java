@@ -21,17 +21,17 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims of this node at the end of hand-overs: as the target it claims what was granted to it, and as the source it takes
- * back what the target has refused. One claim is open at a time ({@link OpenClaim}); others wait.
+ * This node's claims at the end of hand-overs. As the target, it claims the slots that were granted to it. As the source, it reclaims the
+ * slots that the target has refused. One claim is open at a time ({@link OpenClaim}), and the others are queued.
  */
 final class Claims {
 
     static final String UNDECIDED = "the slots are between two owners";
 
-    private static final int WAITING_LIMIT = 64;
+    private static final int MAX_PENDING = 64;
 
-    /** A request to claim slots that came while another claim was open. */
-    record Waiting(long number, OperatorRequest.ClaimSlots step) {}
+    /** A request to claim slots that arrived while another claim was open. */
+    record Queued(long requestId, OperatorRequest.ClaimSlots step) {}
 
     private final ClusterState state;
     private final Messages messages;
@@ -41,13 +41,13 @@ final class Claims {
     private final Imports imports;
     private final HandOverRecovery recovery;
     private final LostClaims lost;
-    private final RightToClaim rightToClaim;
+    private final ClaimPrecondition precondition;
     private final GrantRevocation revocation;
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
+    private final Queue<Queued> queued = new ArrayDeque<>();
     private @Nullable OpenClaim open;
 
-    /** The requests that wait for the end of the open claim. */
-    private final List<Long> questions = new ArrayList<>();
+    /** The IDs of the requests that wait for the end of the open claim. */
+    private final List<Long> pendingRequests = new ArrayList<>();
 
     Claims(
             ClusterState state,
@@ -67,7 +67,7 @@ final class Claims {
         this.imports = imports;
         this.recovery = recovery;
         this.lost = lost;
-        this.rightToClaim = new RightToClaim(state, imports);
+        this.precondition = new ClaimPrecondition(state, imports);
         this.revocation = new GrantRevocation(state, grants, reelection);
     }
 
@@ -76,19 +76,19 @@ final class Claims {
         return open;
     }
 
-    /** Goes on with a claim, but not for slots that this node has lost while the claim was waiting. */
+    /** Resumes a claim, except for the slots that this node has lost while the claim was queued. */
     private void resume(OpenHandOver claim) {
-        lost.note(claim);
+        lost.add(claim);
         SlotSet left = claim.slots().and(state.myself.slots());
         if (!left.isEmpty()) {
             open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false);
         }
     }
 
-    private void open(OpenHandOver taken, boolean back) {
-        OpenClaim begun = new OpenClaim(state, messages, unresolved, taken, otherSide(taken.other()), back);
-        open = begun;
-        begun.begin();
+    private void open(OpenHandOver taken, boolean reclaiming) {
+        OpenClaim claim = new OpenClaim(state, messages, unresolved, taken, otherSide(taken.other()), reclaiming);
+        open = claim;
+        claim.begin();
     }
 
     /** The node with that ID, or a placeholder if it was forgotten. */
@@ -97,32 +97,32 @@ final class Claims {
         return node == null ? new Node(id, NodeId.randomHex(state.random), 0) : node;
     }
 
-    private void done(long number) {
-        state.out.afterSave(new Output.Answer(number, "OK", null));
+    private void done(long requestId) {
+        state.out.afterSave(new Output.Answer(requestId, "OK", null));
     }
 
     // -- as the source
 
-    /** Takes back the slots that were granted for a job. Returns the reason for a refusal, or null. */
-    @Nullable String revoke(long number, String job) {
+    /** Reclaims the slots that were granted for a job. Returns the reason for a refusal, or null. */
+    @Nullable String revoke(long requestId, String job) {
         grants.cancel(job);
         OpenHandOver grant = grants.open(job);
         if (grant == null) {
-            done(number);
+            done(requestId);
             return null;
         }
-        if (open != null && open.isBack()) {
-            return await(number);
+        if (open != null && open.isReclaim()) {
+            return await(requestId);
         }
         if (open != null || !recovery.isEmpty()) {
             return "another hand-over is open";
         }
         String refusal = revocation.refusal(grant);
-        if (refusal == null && revocation.mustBeElected(grant)) {
-            return revocation.beElected(number, grant, otherSide(grant.other()));
+        if (refusal == null && revocation.needsElection(grant)) {
+            return revocation.startElection(requestId, grant, otherSide(grant.other()));
         }
         if (refusal == null) {
-            questions.add(number);
+            pendingRequests.add(requestId);
             reclaim(grant);
         }
         return refusal;
@@ -133,26 +133,26 @@ final class Claims {
         state.takeConfigEpoch(grant.epoch() + 1);
         state.beginEpoch(grant.epoch() + 2);
         state.notice("Taking back slots " + grant.slots() + " in epoch " + state.myself.configEpoch());
-        takeBack(grant);
+        openReclaim(grant);
     }
 
-    /** Claims the slots of a grant in the config epoch of this node. Also goes on with that after a restart. */
-    void takeBack(OpenHandOver grant) {
+    /** Claims the slots of a grant in the config epoch of this node. Also resumes that after a restart. */
+    void openReclaim(OpenHandOver grant) {
         open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch()), true);
     }
 
-    private void takenBack(OpenClaim.Outcome outcome) {
+    private void onReclaimEnded(OpenClaim.Outcome outcome) {
         if (outcome == OpenClaim.Outcome.CONFIRMED) {
             grants.close(false);
-            questions.forEach(this::done);
+            pendingRequests.forEach(this::done);
             return;
         }
         OpenHandOver grant = grants.open();
         if (grant != null) {
             grants.stage(grant, Stage.GRANT);
         }
-        questions.forEach(number ->
-                state.out.add(new Output.Answer(number, null, "ERR another node has claimed the slots")));
+        pendingRequests.forEach(requestId ->
+                state.out.add(new Output.Answer(requestId, null, "ERR another node has claimed the slots")));
     }
 
     // -- as the target
@@ -161,97 +161,97 @@ final class Claims {
      * Claims slots that the source has granted, at once or when the open claim has ended. Returns the reason for a refusal, or
      * null.
      */
-    @Nullable String claim(long number, OperatorRequest.ClaimSlots step) {
+    @Nullable String claim(long requestId, OperatorRequest.ClaimSlots step) {
         if (!state.myself.isPrimary() || !state.data.mayServe()) {
             return "only a master with all of its data takes slots";
         }
-        if (open != null && !open.isBack() && open.job().equals(step.job())) {
-            return await(number);
+        if (open != null && !open.isReclaim() && open.job().equals(step.job())) {
+            return await(requestId);
         }
-        boolean unsure = (open != null && open.slots().intersects(step.slots()))
+        boolean undecided = (open != null && open.slots().intersects(step.slots()))
                 || recovery.slots().intersects(step.slots());
-        // The slots are its own by the claim or in a later epoch. The former owner may not know yet that it has lost them.
+        // This node owns the slots through the claim or in a later epoch. The previous owner may not know yet that it has lost them.
         boolean mine = state.myself.configEpoch() >= step.epoch() && state.myself.slots().containsAll(step.slots());
-        // This node may since have granted to another one what it was sure of.
+        // This node may have granted the confirmed slots to another node since.
         OpenHandOver granted = grants.open();
-        if (unsure || (!mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots()))) {
+        if (undecided || (!mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots()))) {
             return UNDECIDED;
         }
         if (mine) {
-            done(number);
+            done(requestId);
             return null;
         }
-        String otherwise = rightToClaim.ownedOtherwise(step);
-        if (otherwise != null && rightToClaim.hasGoneOn(step)) {
-            done(number);
+        String conflict = precondition.ownershipConflict(step);
+        if (conflict != null && precondition.haveMovedOn(step)) {
+            done(requestId);
             return null;
         }
-        if (otherwise != null) {
-            return otherwise;
+        if (conflict != null) {
+            return conflict;
         }
         if (open != null || revocation.isOpen()) {
-            return open == null ? "another hand-over is open" : wait(number, step);
+            return open == null ? "another hand-over is open" : enqueue(requestId, step);
         }
         if (!imports.mayAnswer(step)) {
             return "this master may have been replaced by the target";
         }
         String refusal = imports.refusalToClaim(step);
         if (refusal != null) {
-            state.out.afterSave(refused(number, refusal));
+            state.out.afterSave(refused(requestId, refusal));
         } else {
-            begin(number, step);
+            begin(requestId, step);
         }
         return null;
     }
 
-    private static Output.Answer refused(long number, String reason) {
-        return new Output.Answer(number, null, HandOvers.NO_CLAIM + " " + reason);
+    private static Output.Answer refused(long requestId, String reason) {
+        return new Output.Answer(requestId, null, HandOvers.NO_CLAIM + " " + reason);
     }
 
-    private @Nullable String wait(long number, OperatorRequest.ClaimSlots step) {
-        if (waiting.size() == WAITING_LIMIT) {
+    private @Nullable String enqueue(long requestId, OperatorRequest.ClaimSlots step) {
+        if (queued.size() == MAX_PENDING) {
             return "another hand-over is open";
         }
-        waiting.add(new Waiting(number, step));
+        queued.add(new Queued(requestId, step));
         return null;
     }
 
-    private void begin(long number, OperatorRequest.ClaimSlots step) {
+    private void begin(long requestId, OperatorRequest.ClaimSlots step) {
         state.notice("Claiming slots " + step.slots() + " in epoch " + step.epoch());
-        questions.add(number);
-        known.note(new SlotGrant(step.source(), step.job(), state.myself.id, step.epoch(), step.slots()));
+        pendingRequests.add(requestId);
+        known.add(new SlotGrant(step.source(), step.job(), state.myself.id, step.epoch(), step.slots()));
         open(new OpenHandOver(Stage.CLAIM, step.job(), step.slots(), step.source(), step.epoch()), false);
     }
 
-    /** The request is answered when the open claim ends. Returns the reason for a refusal, or null. */
-    private @Nullable String await(long number) {
-        if (questions.size() == WAITING_LIMIT) {
+    /** Defers the reply until the open claim ends. Returns the reason for a refusal, or null. */
+    private @Nullable String await(long requestId) {
+        if (pendingRequests.size() == MAX_PENDING) {
             return "too many wait for the end of this hand-over";
         }
-        questions.add(number);
+        pendingRequests.add(requestId);
         return null;
     }
 
-    private void taken(String job, OpenClaim.Outcome outcome) {
+    private void onClaimEnded(String job, OpenClaim.Outcome outcome) {
         if (outcome != OpenClaim.Outcome.UNDONE) {
             imports.forget(job);
         }
-        for (long number : questions) {
+        for (long requestId : pendingRequests) {
             switch (outcome) {
                 // The last save already contains the new owner, so this reply does not wait for another one.
-                case CONFIRMED -> state.out.addLast(new Output.Answer(number, "OK", null));
-                case LOST -> state.out.afterSave(refused(number, "another node has claimed the slots"));
-                default -> state.out.add(new Output.Answer(number, null, state.out.saveError()));
+                case CONFIRMED -> state.out.addLast(new Output.Answer(requestId, "OK", null));
+                case LOST -> state.out.afterSave(refused(requestId, "another node has claimed the slots"));
+                default -> state.out.add(new Output.Answer(requestId, null, state.out.saveError()));
             }
         }
     }
 
-    /** Whether this node is claiming slots for a job, or has a waiting request to do so. */
+    /** Whether this node is claiming slots for a job, or has a queued request to do so. */
     boolean isClaiming(String job) {
-        return (open != null && open.job().equals(job)) || waiting.stream().anyMatch(each -> each.step.job().equals(job));
+        return (open != null && open.job().equals(job)) || queued.stream().anyMatch(each -> each.step.job().equals(job));
     }
 
-    // -- as time goes by
+    // -- ticks and saves
 
     void saveFailed() {
         if (open != null) {
@@ -266,16 +266,15 @@ final class Claims {
     }
 
     /**
-     * To be called after every input while this node is a primary. Returns whether a claim has ended, so that the {@link #next}
-     * one may begin.
+     * Called after every input while this node is a primary. Returns whether a claim has ended, so that the {@link #next} one may start.
      */
     boolean step() {
         if (open == null) {
-            goOn();
+            resumeNext();
         }
         OpenClaim ended = open;
-        if (ended != null && !ended.isBack()) {
-            lost.note(ended.record());
+        if (ended != null && !ended.isReclaim()) {
+            lost.add(ended.record());
         }
         OpenClaim.Outcome outcome = ended == null ? OpenClaim.Outcome.OPEN : ended.step();
         if (ended == null || outcome == OpenClaim.Outcome.OPEN) {
@@ -283,17 +282,17 @@ final class Claims {
         }
         open = null;
         ended.end(outcome);
-        if (ended.isBack()) {
-            takenBack(outcome);
+        if (ended.isReclaim()) {
+            onReclaimEnded(outcome);
         } else {
-            taken(ended.job(), outcome);
+            onClaimEnded(ended.job(), outcome);
         }
-        questions.clear();
+        pendingRequests.clear();
         return true;
     }
 
-    /** Continues with a claim of this node's predecessor, or takes back slots that this node has won in an election. */
-    private void goOn() {
+    /** Resumes a claim of this node's predecessor, or reclaims slots that this node has won in an election. */
+    private void resumeNext() {
         OpenHandOver next = recovery.next();
         if (next != null) {
             resume(next);
@@ -301,25 +300,25 @@ final class Claims {
         }
         OpenHandOver grant = grants.open();
         if (recovery.isEmpty() && revocation.isDue() && grant != null) {
-            questions.addAll(revocation.end());
+            pendingRequests.addAll(revocation.end());
             reclaim(grant);
         }
     }
 
-    /** Returns the next waiting request; null if there is none or another claim is open. */
-    @Nullable Waiting next() {
-        return open == null ? waiting.poll() : null;
+    /** Returns the next queued request; null if there is none or another claim is open. */
+    @Nullable Queued next() {
+        return open == null ? queued.poll() : null;
     }
 
-    /** This node is no primary any more. */
+    /** Called when this node is no longer a primary. */
     void clear() {
-        for (long number : questions) {
-            state.out.add(new Output.Answer(number, null, "ERR this node is no master any more"));
+        for (long requestId : pendingRequests) {
+            state.out.add(new Output.Answer(requestId, null, "ERR this node is no master any more"));
         }
-        questions.clear();
-        waiting.forEach(each ->
-                state.out.add(new Output.Answer(each.number, null, "ERR this node is no master any more")));
-        waiting.clear();
+        pendingRequests.clear();
+        queued.forEach(each ->
+                state.out.add(new Output.Answer(each.requestId, null, "ERR this node is no master any more")));
+        queued.clear();
         revocation.fail("this node is no master any more");
         open = null;
     }

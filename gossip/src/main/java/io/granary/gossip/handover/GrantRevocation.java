@@ -12,27 +12,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this source may take back slots that it has granted, after the target has refused them. If this node was
- * elected after the grant, it needs another election for that.
+ * Decides whether this source may reclaim granted slots that the target has refused. If this node was elected after the grant, it needs
+ * another election for that.
  *
- * <p>The source claims the slots in the epoch E + 1, which is kept free for it: a node that is elected in the target's
- * place has a greater one. The source's successor has a greater epoch X already. If it just claimed the slots in X, it
- * could take them from a successor of the target that was elected earlier and has written to them. So it asks for votes,
- * for its own slots and these. A voter refuses if it knows of a node that has got one of the slots in an epoch after E. If
- * such a node was elected and no voter has heard of it yet, at least one voter has voted for it, and says with its vote
- * that the target's shard is contested. Then the votes do not count before that is settled. Redis and Valkey nodes do not
- * vote here. If they are the majority, the slots wait for an operator.
+ * <p>The source claims the slots in epoch E + 1, which is reserved for it: a node that replaces the target has a greater one. The source's
+ * successor already has a greater epoch X. If it simply claimed the slots in X, it could take them from a successor of the target that was
+ * elected earlier and has written to them. It therefore requests votes for its own slots and these. A voter refuses if it knows a node that
+ * has acquired one of the slots in an epoch after E. If such a node was elected and no voter knows that yet, at least one voter has voted
+ * for it, and reports with its vote that the target's shard is contested. The votes then do not count until that contest is resolved. Redis
+ * and Valkey nodes do not vote here. If they are the majority, the slots wait for an operator.
  */
 final class GrantRevocation {
 
-    private static final int WAITING_LIMIT = 64;
+    private static final int MAX_PENDING = 64;
 
     private final ClusterState state;
     private final Grants grants;
     private final Reelection reelection;
 
-    /** The requests that wait for the election. */
-    private final List<Long> questions = new ArrayList<>();
+    /** The IDs of the requests that wait for the election. */
+    private final List<Long> pendingRequests = new ArrayList<>();
 
     GrantRevocation(ClusterState state, Grants grants, Reelection reelection) {
         this.state = state;
@@ -41,8 +40,8 @@ final class GrantRevocation {
     }
 
     /**
-     * Returns why the slots cannot be taken back, or null. A contest of this node is no reason, because the open grant would keep it
-     * from the {@link Reelection} that ends the contest. Its claim is not sure before the contest has ended ({@link OpenClaim}).
+     * Returns why the slots cannot be reclaimed, or null. That this node is contested is no reason, because the open grant would block the
+     * {@link Reelection} that resolves the contest. Its claim is not confirmed before the contest is resolved ({@link OpenClaim}).
      */
     @Nullable String refusal(@Nullable OpenHandOver open) {
         if (open == null || open.stage() != Stage.GRANT) {
@@ -54,7 +53,7 @@ final class GrantRevocation {
         SlotSet claimed = open.slots().minus(state.abandoned());
         Node target = state.node(open.other());
         for (Node owner : state.ownersOf(claimed)) {
-            // A grant that was only announced says nothing about the epochs of later moves to other shards.
+            // A grant that was only announced says nothing about the epochs of later migrations to other shards.
             boolean involved = target == null || owner.shard().equals(target.shard()) || owner.shard().equals(state.myself.shard());
             if (owner != state.myself && !owner.isPredecessorOf(state.myself) && (!involved || owner.configEpoch() > open.epoch())) {
                 return "slot " + owner.slots().and(claimed).next(0) + " is " + owner + "'s";
@@ -63,7 +62,7 @@ final class GrantRevocation {
         return null;
     }
 
-    private boolean electedBehind(OpenHandOver grant) {
+    private boolean wasElectedAfter(OpenHandOver grant) {
         return state.myself.configEpoch() > grant.epoch() + 1;
     }
 
@@ -71,50 +70,50 @@ final class GrantRevocation {
         return state.myself.slots().containsAll(grant.slots());
     }
 
-    boolean mustBeElected(OpenHandOver grant) {
-        return electedBehind(grant) && !hasSlots(grant);
+    boolean needsElection(OpenHandOver grant) {
+        return wasElectedAfter(grant) && !hasSlots(grant);
     }
 
     /** Begins the election, or waits for the end of the current one. Returns the reason for a refusal, or null. */
-    @Nullable String beElected(long number, OpenHandOver grant, Node target) {
-        if (questions.size() == WAITING_LIMIT) {
+    @Nullable String startElection(long requestId, OpenHandOver grant, Node target) {
+        if (pendingRequests.size() == MAX_PENDING) {
             return "too many wait for the end of this hand-over";
         }
-        questions.add(number);
-        if (!reelection.wants()) {
-            reelection.want(grant.slots(), grant.epoch() + 1, target);
+        pendingRequests.add(requestId);
+        if (!reelection.hasExtraSlots()) {
+            reelection.campaignFor(grant.slots(), grant.epoch() + 1, target);
         }
         return null;
     }
 
     /** Whether an election is being held. */
     boolean isOpen() {
-        return reelection.wants();
+        return reelection.hasExtraSlots();
     }
 
-    /** To be called after every input. Returns whether this node has won the slots and should take them back now. */
+    /** Called after every input. Returns whether this node has won the slots and should reclaim them now. */
     boolean isDue() {
         OpenHandOver open = grants.open();
-        if (!reelection.wants()) {
-            return open != null && electedBehind(open) && hasSlots(open) && refusal(open) == null;
+        if (!reelection.hasExtraSlots()) {
+            return open != null && wasElectedAfter(open) && hasSlots(open) && refusal(open) == null;
         }
         String refusal = refusal(open);
         if (refusal != null) {
             fail(refusal);
         }
-        return refusal == null && reelection.hasWonWanted();
+        return refusal == null && reelection.hasWonExtraSlots();
     }
 
-    /** The election was won. Returns the requests that have waited for it. */
+    /** Ends the election. Returns the requests that have waited for it. */
     List<Long> end() {
-        reelection.wantNoMore();
-        List<Long> waiting = List.copyOf(questions);
-        questions.clear();
+        reelection.dropExtraSlots();
+        List<Long> waiting = List.copyOf(pendingRequests);
+        pendingRequests.clear();
         return waiting;
     }
 
-    /** Gives the election up and answers all waiting requests with an error. */
+    /** Aborts the election, and fails all pending requests. */
     void fail(String reason) {
-        end().forEach(number -> state.out.add(new Output.Answer(number, null, "ERR " + reason)));
+        end().forEach(requestId -> state.out.add(new Output.Answer(requestId, null, "ERR " + reason)));
     }
 }

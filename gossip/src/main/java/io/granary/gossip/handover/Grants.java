@@ -21,42 +21,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots that this primary has granted to another, one grant at a time.
+ * The source's side of a hand-over: the slots that this primary has granted to another, one grant at a time.
  *
- * <p>Before it grants, it asks a majority ({@link QuorumConfirmation}) whether they have voted for a replica of this node.
- * The question carries a current epoch that is two greater than the one in which the target will claim. So a node that is
- * elected later gets an epoch greater than that of the claim. It is also greater than the one in between, in which this
- * node takes the slots back if it must. So a replica of either side that was elected meanwhile always wins, and has all
- * data. The question takes a round trip and a sync. If the grant is announced, this is done before writes have to wait.
+ * <p>Before it grants, it has a majority confirm ({@link QuorumConfirmation}) that they have not voted for one of its replicas. The request
+ * carries a current epoch that is two greater than the one in which the target will claim. A node that is elected later therefore gets a
+ * greater epoch than the claim, and than the epoch in between, in which this node reclaims the slots if necessary. A replica of either side
+ * that is elected meanwhile thus always wins, and has all data. The confirmation takes a round trip and an fsync. If the grant is announced
+ * in advance, this happens before writes are paused.
  *
- * <p>A request gets an error if the majority is late, but the question stays open for a while. The next request for the same grant
- * continues it with the answers so far. So slow voters only delay a grant.
+ * <p>A request fails if the majority is late, but the confirmation keeps running for a while. The next request for the same grant continues
+ * it with the replies so far, so slow voters only delay a grant.
  */
 public final class Grants {
 
     private static final long TIMEOUT_MS = 1000;
 
-    /** The question ends when no request has waited for it for this time. */
+    /** The confirmation is dropped when no request has waited for it for this time. */
     static final long ANNOUNCED_MS = 2000;
 
     /**
-     * The question to the voters before a grant. {@code grants} says whether the grant follows at once, and {@code number} is
-     * the operator's request that waits for it, or -1.
+     * The confirmation that precedes a grant. {@code grants} says whether the grant follows at once, and {@code requestId} is the
+     * operator's request that waits for it, or -1.
      */
-    private record Asking(OperatorRequest.GrantSlots step, QuorumConfirmation confirmation, boolean grants, long number, long untilMs) {}
+    private record Preparation(OperatorRequest.GrantSlots step, QuorumConfirmation confirmation, boolean grants, long requestId,
+            long deadlineMs) {}
 
     private final ClusterState state;
     private final Messages messages;
-    private @Nullable Asking asking;
+    private @Nullable Preparation preparation;
     private @Nullable OpenHandOver open;
 
-    /** A successor may inherit several grants, because a voter may not know that one is over. They become the open one in turn. */
+    /** A successor may inherit several grants, because a voter may not know that one is finished. They become the open one in turn. */
     private final Deque<OpenHandOver> inherited = new ArrayDeque<>();
 
-    /** The save that holds the grant, and the operator's request that waits for it, or -1. */
+    /** The generation of the save that contains the grant, and the operator's request that waits for it, or -1. */
     private long generation;
 
-    private long waiting = -1;
+    private long pendingRequest = -1;
 
     public Grants(ClusterState state, Messages messages) {
         this.state = state;
@@ -75,7 +76,7 @@ public final class Grants {
         return List.copyOf(inherited);
     }
 
-    /** All slots of a grant change their owner together. If a successor has only some, they have come back, and the grant is over. */
+    /** All slots of a grant change their owner together. If a successor has only some, they have come back, and the grant is finished. */
     boolean haveComeBack(SlotSet granted) {
         return state.myself.slots().intersects(granted) && !state.myself.slots().containsAll(granted);
     }
@@ -107,61 +108,62 @@ public final class Grants {
         return open == null || open.stage() == Stage.ENDED ? null : open;
     }
 
-    /** The grants that other nodes are told about: the undecided ones, or the one about which this node has asked the voters. */
-    List<SlotGrant> told() {
+    /** The grants that this node advertises: the undecided ones, or the one that the voters are confirming. */
+    List<SlotGrant> advertised() {
         NodeId me = state.myself.id;
         if (open == null) {
-            return asking == null ? List.of()
-                    : List.of(new SlotGrant(me, asking.step.job(), asking.step.target(), asking.step.epoch(), asking.step.slots()));
+            return preparation == null ? List.of()
+                    : List.of(new SlotGrant(me, preparation.step.job(), preparation.step.target(), preparation.step.epoch(),
+                            preparation.step.slots()));
         }
-        List<SlotGrant> told = new ArrayList<>();
+        List<SlotGrant> advertised = new ArrayList<>();
         for (OpenHandOver grant : inherited) {
-            told.add(new SlotGrant(me, grant.job(), grant.other(), grant.epoch(), grant.slots()));
+            advertised.add(new SlotGrant(me, grant.job(), grant.other(), grant.epoch(), grant.slots()));
         }
         if (open.stage() != Stage.ENDED) {
-            told.add(new SlotGrant(me, open.job(), open.other(), open.epoch(), open.slots()));
+            advertised.add(new SlotGrant(me, open.job(), open.other(), open.epoch(), open.slots()));
         }
-        return told;
+        return advertised;
     }
 
-    /** Asks the voters in advance about a grant that will follow in a moment. Returns the reason for a refusal, or null. */
-    @Nullable String announce(long number, OperatorRequest.GrantSlots step) {
-        return ask(number, step, false);
+    /** Has the voters confirm a grant that will follow in a moment. Returns the reason for a refusal, or null. */
+    @Nullable String announce(long requestId, OperatorRequest.GrantSlots step) {
+        return prepare(requestId, step, false);
     }
 
     /** Begins to grant slots. Returns the reason for a refusal, or null. */
-    @Nullable String grant(long number, OperatorRequest.GrantSlots step) {
-        return ask(number, step, true);
+    @Nullable String grant(long requestId, OperatorRequest.GrantSlots step) {
+        return prepare(requestId, step, true);
     }
 
     /**
      * Whether this is the announced grant. It compares only two fields: writes wait meanwhile, and the first comparison of
      * whole records takes milliseconds.
      */
-    private static boolean isAnnounced(Asking asking, OperatorRequest.GrantSlots step) {
-        return asking.step.epoch() == step.epoch() && asking.step.job().equals(step.job());
+    private static boolean isAnnounced(Preparation preparation, OperatorRequest.GrantSlots step) {
+        return preparation.step.epoch() == step.epoch() && preparation.step.job().equals(step.job());
     }
 
-    private @Nullable String ask(long number, OperatorRequest.GrantSlots step, boolean grants) {
-        if (asking != null && asking.number < 0) {
-            if (isAnnounced(asking, step)) {
-                asking = new Asking(step, asking.confirmation, grants, number, state.nowMs + TIMEOUT_MS);
+    private @Nullable String prepare(long requestId, OperatorRequest.GrantSlots step, boolean grants) {
+        if (preparation != null && preparation.requestId < 0) {
+            if (isAnnounced(preparation, step)) {
+                preparation = new Preparation(step, preparation.confirmation, grants, requestId, state.nowMs + TIMEOUT_MS);
                 return null;
             }
-            asking = null;
+            preparation = null;
         }
-        String refusal = asking != null || open != null ? HandOvers.OTHER_IS_OPEN : refusal(step);
+        String refusal = preparation != null || open != null ? HandOvers.OTHER_IS_OPEN : refusal(step);
         if (refusal != null) {
             return refusal;
         }
         state.learnCurrentEpoch(step.epoch() + 2);
         state.changed();
         QuorumConfirmation confirmation = new QuorumConfirmation(state, messages, step.epoch() + 2);
-        asking = new Asking(step, confirmation, grants, number, state.nowMs + TIMEOUT_MS);
-        state.handOver.granting = told();
-        confirmation.ask();
-        // A replica that knows of the grant stays with this node, even if all slots go.
-        confirmation.ask(state.nodes().stream().filter(node -> node.primary == state.myself).toList());
+        preparation = new Preparation(step, confirmation, grants, requestId, state.nowMs + TIMEOUT_MS);
+        state.handOver.granting = advertised();
+        confirmation.request();
+        // A replica that knows of the grant stays with this node, even if all slots move away.
+        confirmation.request(state.nodes().stream().filter(node -> node.primary == state.myself).toList());
         return null;
     }
 
@@ -171,56 +173,56 @@ public final class Grants {
         if (target == null || target == me || !target.isPrimary()) {
             return "no such master to give slots to: " + step.target();
         }
-        if (UnresolvedElections.bars(target, target.configEpoch())) {
+        if (UnresolvedElections.isContested(target, target.configEpoch())) {
             return "the target may have been replaced";
         }
         if (!me.isPrimary() || step.slots().isEmpty() || !me.slots().containsAll(step.slots())) {
             return "these slots are not mine";
         }
-        if (!state.data.mayChangeClaim() || state.failover.pausedOffset >= 0 || UnresolvedElections.bars(me, me.configEpoch())) {
+        if (!state.data.mayChangeClaim() || state.failover.pausedOffset >= 0 || UnresolvedElections.isContested(me, me.configEpoch())) {
             return "this master may have been replaced";
         }
         return step.epoch() <= me.configEpoch() ? HandOvers.EPOCH_TOO_LOW : null;
     }
 
-    void answered(Node node, BusHeader pong) {
-        if (asking != null) {
-            asking.confirmation.answered(node, pong);
+    void onPong(Node node, BusHeader pong) {
+        if (preparation != null) {
+            preparation.confirmation.onPong(node, pong);
         }
     }
 
     void tick() {
-        if (asking == null) {
+        if (preparation == null) {
             return;
         }
-        if (state.nowMs <= asking.untilMs) {
-            asking.confirmation.remind();
-        } else if (asking.number >= 0) {
-            answerAndKeep(asking, new Output.Answer(asking.number, null, "ERR " + HandOvers.NO_MAJORITY));
+        if (state.nowMs <= preparation.deadlineMs) {
+            preparation.confirmation.retry();
+        } else if (preparation.requestId >= 0) {
+            replyAndKeep(preparation, new Output.Answer(preparation.requestId, null, "ERR " + HandOvers.NO_MAJORITY));
         } else {
-            asking = null;
+            preparation = null;
         }
     }
 
-    private void answerAndKeep(Asking kept, Output.Answer answer) {
+    private void replyAndKeep(Preparation kept, Output.Answer answer) {
         state.out.add(answer);
-        asking = new Asking(kept.step, kept.confirmation, false, -1, state.nowMs + ANNOUNCED_MS);
+        preparation = new Preparation(kept.step, kept.confirmation, false, -1, state.nowMs + ANNOUNCED_MS);
     }
 
-    private void refuse(Asking refused, String reason) {
-        if (refused.number >= 0) {
-            state.out.add(new Output.Answer(refused.number, null, "ERR " + reason));
+    private void refuse(Preparation refused, String reason) {
+        if (refused.requestId >= 0) {
+            state.out.add(new Output.Answer(refused.requestId, null, "ERR " + reason));
         }
-        asking = null;
+        preparation = null;
     }
 
     void step() {
-        if (asking != null && asking.number >= 0 && asking.confirmation.step()) {
-            agreed(asking);
+        if (preparation != null && preparation.requestId >= 0 && preparation.confirmation.step()) {
+            onConfirmed(preparation);
         }
-        if (waiting >= 0 && state.out.isStored(generation)) {
-            state.out.add(new Output.Answer(waiting, "OK", null));
-            waiting = -1;
+        if (pendingRequest >= 0 && state.out.isStored(generation)) {
+            state.out.add(new Output.Answer(pendingRequest, "OK", null));
+            pendingRequest = -1;
         }
         if (open != null) {
             closeIfOver(open);
@@ -230,35 +232,35 @@ public final class Grants {
     private void closeIfOver(OpenHandOver grant) {
         if (grant.stage() == Stage.ENDED && !state.myself.slots().intersects(grant.slots())) {
             close(true);
-        } else if (grant.stage() == Stage.GRANT && hasPassed(grant)) {
+        } else if (grant.stage() == Stage.GRANT && isSuperseded(grant)) {
             state.notice("The grant of slots " + grant.slots() + " is over: they have a later owner");
             close(true);
         }
     }
 
-    private void agreed(Asking agreed) {
-        OperatorRequest.GrantSlots step = agreed.step;
+    private void onConfirmed(Preparation confirmed) {
+        OperatorRequest.GrantSlots step = confirmed.step;
         String refusal = refusal(step);
         if (refusal != null) {
-            refuse(agreed, refusal);
-        } else if (agreed.grants) {
+            refuse(confirmed, refusal);
+        } else if (confirmed.grants) {
             open = new OpenHandOver(Stage.GRANT, step.job(), step.slots(), step.target(), step.epoch());
-            waiting = agreed.number;
+            pendingRequest = confirmed.requestId;
             generation = state.out.nextGeneration();
-            asking = null;
+            preparation = null;
             state.changedDurably();
         } else {
-            answerAndKeep(agreed, new Output.Answer(agreed.number, "OK", null));
+            replyAndKeep(confirmed, new Output.Answer(confirmed.requestId, "OK", null));
         }
     }
 
     /**
-     * Whether every slot has an owner that was elected after this grant, or got the slot from such a node. Then that owner has
-     * the data, and neither this node nor the target can decide about the slots any more. A successor of the target does not
-     * count. Its claim may not be confirmed yet, and it will answer for itself. Neither does a predecessor of this node, which
-     * will give up its data. A slot also does not count if its owner has stopped claiming it.
+     * Whether every slot has an owner that was elected after this grant, or got the slot from such a node. That owner then has the data,
+     * and neither this node nor the target can decide about the slots any more. A successor of the target does not count: its claim may not
+     * be confirmed yet, and it will reply for itself. Neither does a predecessor of this node, which will discard its data. A slot also
+     * does not count if its owner has stopped claiming it.
      */
-    private boolean hasPassed(OpenHandOver grant) {
+    private boolean isSuperseded(OpenHandOver grant) {
         Node target = state.node(grant.other());
         for (int slot = grant.slots().next(0); slot >= 0; slot = grant.slots().next(slot + 1)) {
             Node owner = state.owner(slot);
@@ -270,19 +272,19 @@ public final class Grants {
         return true;
     }
 
-    /** A grant that could not be stored was told to no other node. */
+    /** A grant that could not be stored has not been sent to any other node. */
     void saveFailed() {
-        if (waiting >= 0) {
-            state.out.add(new Output.Answer(waiting, null, state.out.saveError()));
-            waiting = -1;
+        if (pendingRequest >= 0) {
+            state.out.add(new Output.Answer(pendingRequest, null, state.out.saveError()));
+            pendingRequest = -1;
             close(false);
         }
     }
 
-    /** The target has the slots. All nodes are told at once, so that they forget the grant. */
+    /** Ends a grant whose slots the target has. This is announced at once, so that all nodes drop the grant. */
     void end(OpenHandOver grant) {
         stage(grant, Stage.ENDED);
-        state.handOver.granting = told();
+        state.handOver.granting = advertised();
         messages.broadcastPong();
     }
 
@@ -291,33 +293,33 @@ public final class Grants {
         state.changedDurably();
     }
 
-    /** Forgets the grant. {@code away} says that another node owns the slots, so their keys are deleted here. */
-    void close(boolean away) {
+    /** Drops the grant. {@code moved} says that another node owns the slots, so their keys are deleted here. */
+    void close(boolean moved) {
         OpenHandOver closed = open;
         inherited.removeIf(grant -> haveComeBack(grant.slots()));
         open = inherited.poll();
         state.handOver.kept = slots();
-        if (away && closed != null) {
+        if (moved && closed != null) {
             state.dropKeys(closed.slots().minus(state.myself.slots()));
         }
         state.changedDurably();
     }
 
-    /** Stops asking the voters if the question is about a grant for this job. */
+    /** Cancels the confirmation if it is about a grant for this job. */
     void cancel(String job) {
-        if (asking != null && asking.step.job().equals(job)) {
-            refuse(asking, "revoked");
+        if (preparation != null && preparation.step.job().equals(job)) {
+            refuse(preparation, "revoked");
         }
     }
 
-    /** This node is no longer a primary. Its successor has the slots, or knows their owner. */
+    /** Called when this node is no longer a primary. Its successor has the slots, or knows their owner. */
     void clear() {
-        if (asking != null) {
-            refuse(asking, "this node is no master any more");
+        if (preparation != null) {
+            refuse(preparation, "this node is no master any more");
         }
-        if (waiting >= 0) {
-            state.out.add(new Output.Answer(waiting, null, "ERR this node is no master any more"));
-            waiting = -1;
+        if (pendingRequest >= 0) {
+            state.out.add(new Output.Answer(pendingRequest, null, "ERR this node is no master any more"));
+            pendingRequest = -1;
         }
         inherited.clear();
         if (open != null) {

@@ -5,7 +5,7 @@ import io.granary.gossip.HandOvers;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.failover.HigherEpoch;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.OwnRole;
 import io.granary.gossip.failover.Reelection;
 import io.granary.gossip.failover.UnresolvedElections;
@@ -22,34 +22,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How slots whose data has been copied go from one primary to another. At no time do two owners write to them.
+ * The protocol that transfers the ownership of slots, whose data has been copied, from one primary to another. At no time do two owners
+ * write to them.
  *
- * <p>THE DANGER. Two nodes must change their roles for the slots at the same moment, and either of them may stall, be cut off,
- * die or be replaced at any moment before. If the source continues too long, its last writes are missing at the target. If the
- * target begins too early, a replica of the source that knows nothing of the hand-over takes the slots back, without the
- * target's writes.
+ * <p>PROBLEM. Two nodes must switch their roles for the slots atomically, and either may stall, be partitioned, crash or be replaced at any
+ * moment. If the source continues too long, its last writes are missing at the target. If the target starts too early, a replica of the
+ * source that knows nothing of the hand-over takes the slots back, without the target's writes.
  *
- * <p>THE STEPS. (1) The target says in which config epoch E it will claim the slots ({@link Imports}); E is greater than
- * the source's. (2) The source makes sure that no replica of it has been elected, and that a later election gets at least
- * the epoch E + 2. (3) The source stores its grant and takes no more writes to these slots ({@link Grants}). (4) The target
- * claims them in E. It writes to them when a majority has the claim on disk and no election of a replica of the source is
- * open ({@link OpenClaim}). (5) The source keeps the keys until it hears that.
+ * <p>STEPS. (1) The target announces the config epoch E in which it will claim the slots ({@link Imports}); E is greater than the source's.
+ * (2) The source ensures that none of its replicas has been elected, and that a later election gets at least epoch E + 2. (3) The source
+ * stores its <em>grant</em> and accepts no more writes to these slots ({@link Grants}). (4) The target <em>claims</em> them in E. It writes
+ * to them when a majority has the claim on disk and no election in the source's shard is unresolved ({@link OpenClaim}). (5) The source
+ * keeps the keys until it learns that.
  *
- * <p>THE DECISION. When a majority has confirmed the claim, the slots belong to the target's shard for good. Each later election has a
- * voter that knows the claim. This voter refuses a replica of the source that asks for the slots, and gives them to a replica of the
- * target. So no primary of the target's shard says no after that, whatever data it has. Until the source hears a no, it only asks, also
- * after a restart. After a no, the claim can reach no majority. The source then claims the slots itself in E + 1, and writes when a
- * majority knows. A successor of either side has at least the epoch E + 2 ({@link HandOverRecovery}).
+ * <p>COMMIT POINT. When a majority has confirmed the claim, the slots belong to the target's shard for good. Each later election has a
+ * voter that knows the claim. This voter refuses a replica of the source that requests the slots, and assigns them to a replica of the
+ * target. No primary of the target's shard refuses the slots after that, whatever data it has. Until the source receives a refusal, it only
+ * repeats its request, even after a restart. After a refusal, the claim can no longer reach a majority. The source then reclaims the slots
+ * in E + 1, and writes when a majority has confirmed that. A successor of either side has at least epoch E + 2 ({@link HandOverRecovery}).
  *
- * <p>WHAT MUST NOT CHANGE. Until a majority knows, neither side takes another epoch: it could beat the claim of a node that
- * was elected rightfully.
+ * <p>INVARIANT. Until a majority has confirmed the claim, neither side takes another epoch, which could override the claim of a
+ * legitimately elected node.
  */
 public final class HandOver {
 
     private final ClusterState state;
     private final OwnRole role;
     private final UnresolvedElections unresolved;
-    private final HigherEpoch higher;
+    private final EpochBump epochBump;
     private final RemoteGrants known;
     private final Grants grants;
     private final Imports imports;
@@ -62,22 +62,22 @@ public final class HandOver {
             Messages messages,
             OwnRole role,
             UnresolvedElections unresolved,
-            HigherEpoch higher,
+            EpochBump epochBump,
             Reelection reelection,
             RemoteGrants known) {
         this.state = state;
         this.unresolved = unresolved;
         this.role = role;
-        this.higher = higher;
+        this.epochBump = epochBump;
         this.known = known;
         this.grants = new Grants(state, messages);
-        this.imports = new Imports(state, higher);
+        this.imports = new Imports(state, epochBump);
         this.recovery = new HandOverRecovery(state, known, grants);
         this.lost = new LostClaims(state, known);
         this.claims = new Claims(state, messages, unresolved, reelection, known, grants, imports, recovery, lost);
     }
 
-    /** Restores the hand-overs that an earlier process has left open. To be called when the nodes and their slots are known. */
+    /** Restores the hand-overs that an earlier process has left open. Called when the nodes and their slots have been restored. */
     public void restore(List<OpenHandOver> stored) {
         for (OpenHandOver open : stored) {
             if (!state.myself.isPrimary()) {
@@ -88,12 +88,12 @@ public final class HandOver {
                 case GRANT, ENDED -> grants.restore(open);
                 case RECLAIM -> {
                     grants.restore(open);
-                    claims.takeBack(open);
+                    claims.openReclaim(open);
                 }
                 case CLAIM -> recovery.restore(open);
             }
         }
-        bind();
+        updateSharedState();
     }
 
     public List<OpenHandOver> stored() {
@@ -102,12 +102,12 @@ public final class HandOver {
         stored.addAll(lost.stored());
         OpenClaim claim = claims.open();
         OpenHandOver taken = claim == null ? null : claim.stored();
-        boolean back = claim != null && claim.isBack();
-        if (grants.open() != null && !(back && taken == null)) {
+        boolean reclaiming = claim != null && claim.isReclaim();
+        if (grants.open() != null && !(reclaiming && taken == null)) {
             stored.add(grants.open());
         }
         stored.addAll(grants.inherited());
-        if (taken != null && !back) {
+        if (taken != null && !reclaiming) {
             stored.add(taken);
         }
         return stored;
@@ -132,7 +132,7 @@ public final class HandOver {
         return open.plus(recovery.slots()).plus(lost.slots());
     }
 
-    /** The slots whose hand-over keeps this primary from taking other slots, or would do so if this replica took over. */
+    /** The slots whose hand-over prevents this primary from taking other slots, or would if this replica took over. */
     public SlotSet undecided() {
         return state.myself.isReplica() ? known.grantedByMyShard() : frozen().plus(grants.slots());
     }
@@ -146,32 +146,32 @@ public final class HandOver {
         return grants.open() != null || claims.open() != null || !recovery.isEmpty();
     }
 
-    public void asked(long number, OperatorRequest.HandOverStep step) {
+    public void onRequest(long requestId, OperatorRequest.HandOverStep step) {
         String refusal = !NodeId.isValid(step.job()) ? "not the name of a job: " + step.job() : null;
         // An import may end without a save: a node that finds it after a restart only removes its keys again.
         if (refusal == null && state.out.failure() != null && !(step instanceof OperatorRequest.ForgetImport)) {
-            state.out.add(new Output.Answer(number, null, state.out.saveError()));
+            state.out.add(new Output.Answer(requestId, null, state.out.saveError()));
             return;
         }
         if (refusal == null) {
             refusal = switch (step) {
-                case OperatorRequest.PrepareClaim prepare -> imports.prepare(number, prepare);
+                case OperatorRequest.PrepareClaim prepare -> imports.prepare(requestId, prepare);
                 case OperatorRequest.AnnounceGrant announced when frozen().intersects(announced.grant().slots()) -> Claims.UNDECIDED;
                 case OperatorRequest.GrantSlots grant when frozen().intersects(grant.slots()) -> Claims.UNDECIDED;
-                case OperatorRequest.AnnounceGrant announced -> grants.announce(number, announced.grant());
-                case OperatorRequest.GrantSlots grant -> grants.grant(number, grant);
-                case OperatorRequest.RevokeGrant revoke -> claims.revoke(number, revoke.job());
-                case OperatorRequest.EndGrant end -> end(number, end.job());
-                case OperatorRequest.ClaimSlots taken -> claims.claim(number, taken);
-                case OperatorRequest.ForgetImport forget -> forget(number, forget.job());
+                case OperatorRequest.AnnounceGrant announced -> grants.announce(requestId, announced.grant());
+                case OperatorRequest.GrantSlots grant -> grants.grant(requestId, grant);
+                case OperatorRequest.RevokeGrant revoke -> claims.revoke(requestId, revoke.job());
+                case OperatorRequest.EndGrant end -> end(requestId, end.job());
+                case OperatorRequest.ClaimSlots taken -> claims.claim(requestId, taken);
+                case OperatorRequest.ForgetImport forget -> forget(requestId, forget.job());
             };
         }
         if (refusal != null) {
-            state.out.add(new Output.Answer(number, null, "ERR " + refusal));
+            state.out.add(new Output.Answer(requestId, null, "ERR " + refusal));
         }
     }
 
-    private @Nullable String end(long number, String job) {
+    private @Nullable String end(long requestId, String job) {
         OpenHandOver grant = grants.open(job);
         if (grant != null && grant.stage() == Stage.RECLAIM) {
             return "the slots are being taken back";
@@ -179,16 +179,16 @@ public final class HandOver {
         if (grant != null) {
             grants.end(grant);
         }
-        state.out.afterSave(new Output.Answer(number, "OK", null));
+        state.out.afterSave(new Output.Answer(requestId, "OK", null));
         return null;
     }
 
-    private @Nullable String forget(long number, String job) {
+    private @Nullable String forget(long requestId, String job) {
         if (claims.isClaiming(job)) {
             return "the slots are being claimed";
         }
         imports.forget(job);
-        Output.Answer ok = new Output.Answer(number, "OK", null);
+        Output.Answer ok = new Output.Answer(requestId, "OK", null);
         if (state.out.failure() == null) {
             state.out.afterSave(ok);
         } else {
@@ -197,12 +197,12 @@ public final class HandOver {
         return null;
     }
 
-    /** A node has answered {@link Messages#askForConfirmation}. */
-    public void answered(Node node, BusHeader pong) {
-        grants.answered(node, pong);
-        higher.answered(node, pong);
+    /** Handles the reply to {@link Messages#requestConfirmation}. */
+    public void onPong(Node node, BusHeader pong) {
+        grants.onPong(node, pong);
+        epochBump.onPong(node, pong);
         if (claims.open() != null) {
-            claims.open().answered(node, pong);
+            claims.open().onPong(node, pong);
         }
     }
 
@@ -216,18 +216,19 @@ public final class HandOver {
                 && sender.slots().minus(state.abandoned()).equals(ping.slots())
                 && state.out.failure() == null;
         return same && (confirmsAsReplica(sender)
-                || (!ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord()
+                || (!ping.requireStamp().behind() && !UnresolvedElections.isContested(sender, ping.configEpoch())
+                        && unresolved.mayVoteOrPledge()
                         && state.data.mayVote()));
     }
 
-    /** Whether the answer only tells the sender that its replica knows a claim. That of a named voter counts for a majority, too. */
+    /** Whether the reply only informs the sender that its replica knows a claim. That of a named voter also counts for a majority. */
     public boolean confirmsAsReplica(Node sender) {
         return sender == state.myself.primary && !state.voters.names(state.myself);
     }
 
-    /** The list of voters has another version. If the owners begin to vote, a target may have to abstain before its next answer. */
+    /** Handles a new version of the voter list. If the slot owners start to vote, a target may have to abstain before its next reply. */
     public void votersChanged() {
-        bind();
+        updateSharedState();
     }
 
     public void saveFailed() {
@@ -238,44 +239,41 @@ public final class HandOver {
     public void tick() {
         grants.tick();
         imports.tick();
-        higher.tick();
+        epochBump.tick();
         claims.tick();
     }
 
-    /** To be called after every input: does what is due. */
+    /** Advances the hand-overs. Called after every input. */
     public void step() {
         if (state.myself.isReplica()) {
             clear();
         } else {
             recovery.step();
             grants.step();
-            // The same answers may permit a grant and a new config epoch. The grant comes first, and then the epoch must not
-            // change.
-            bind();
-            higher.step();
+            // The same replies may permit a grant and a new config epoch. The grant comes first, and then the epoch must not change.
+            updateSharedState();
+            epochBump.step();
             imports.step();
             if (claims.step()) {
                 claimNext();
             }
             SlotSet ended = lost.takeEnded();
-            bind();
+            updateSharedState();
             state.dropKeys(ended);
             followSuccessor();
         }
-        bind();
+        updateSharedState();
     }
 
     private void claimNext() {
-        for (Claims.Waiting next = claims.next(); next != null; next = claims.next()) {
-            asked(next.number(), next.step());
+        for (Claims.Queued next = claims.next(); next != null; next = claims.next()) {
+            onRequest(next.requestId(), next.step());
         }
     }
 
-    /**
-     * A primary that has given its last slot away remains a primary until its moves are over. Then it follows the new owner.
-     */
+    /** A primary that has given its last slot away remains a primary until its migrations have ended. Then it follows the new owner. */
     private void followSuccessor() {
-        boolean needed = !state.handOver.kept.isEmpty() || imports.expectsSlots() || state.open.mayHaveKeys() || state.data.recalls();
+        boolean needed = !state.handOver.kept.isEmpty() || imports.expectsSlots() || state.open.mayHaveKeys() || state.data.isRecovering();
         Node successor = needed ? null : state.handOver.emptiedBy;
         if (successor != null) {
             state.handOver.emptiedBy = null;
@@ -288,31 +286,31 @@ public final class HandOver {
     private void clear() {
         if (state.voters.names(state.myself)) {
             // this node has counted itself for its grants, and still votes
-            grants.told().forEach(known::note);
+            grants.advertised().forEach(known::add);
         }
         grants.clear();
         imports.clear();
-        higher.forget();
+        epochBump.cancel();
         claims.clear();
         recovery.clear();
         lost.clear();
         state.handOver.emptiedBy = null;
-        state.handOver.untold = SlotSet.EMPTY;
-        state.handOver.toldReplicas = false;
+        state.handOver.unannounced = SlotSet.EMPTY;
+        state.handOver.announcedToReplicas = false;
     }
 
-    /** Updates what the other parts know about hand-overs ({@link OwnHandOver}). */
-    private void bind() {
+    /** Updates the state that other components read ({@link OwnHandOver}). */
+    private void updateSharedState() {
         OpenClaim claim = claims.open();
         SlotSet arriving = known.grantedToMyShard();
-        state.handOver.epochBound = isOpen();
+        state.handOver.epochPinned = isOpen();
         state.handOver.imports = imports.expectsSlots();
         state.handOver.awaitsGrant = imports.awaitsGrant();
-        state.handOver.granting = grants.told();
+        state.handOver.granting = grants.advertised();
         state.handOver.claimed = claim == null ? arriving : claim.slots().plus(arriving);
-        state.handOver.rival = claim == null ? null : claim.rival();
+        state.handOver.counterpart = claim == null ? null : claim.counterpart();
         state.handOver.changesVoters = claim != null && claim.changesVoters();
-        state.handOver.abstains = claim != null && claim.changesVotersUnheard();
+        state.handOver.abstains = claim != null && claim.hasUnconfirmedVoterChange();
         // A replica also keeps the keys of slots that its primary has granted, because it may be elected and continue the
         // grant.
         state.handOver.kept = state.myself.isReplica() ? known.grantedByMyShard() : unsettled();

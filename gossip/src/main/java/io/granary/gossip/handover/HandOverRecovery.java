@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hand-overs between this shard and others that were open when this node was elected in its predecessor's place.
+ * Recovers the hand-overs between this shard and others that were open when this node replaced its predecessor.
  *
- * <p>GRANTS. The slots belong to this node if no voter had heard of the target's claim, otherwise to the target. This node
- * has their keys, as nothing was written to them after the grant. So the grant stays open, and no write begins before it is
- * over. This node takes the slots back as soon as a majority knows that it owns them and no election is open that a replica
- * of the target could have won with them. If the target owns them, this node asks the primary of the target's shard.
+ * <p>GRANTS. The slots belong to this node if no voter knew the target's claim, and otherwise to the target. This node has their keys,
+ * because nothing was written to them after the grant. The grant therefore stays open, and the slots accept no writes until it is finished.
+ * This node reclaims the slots as soon as a majority knows that it owns them, and no election is unresolved that a replica of the target
+ * could have won with them. If the target owns them, this node queries the primary of the target's shard.
  *
- * <p>CLAIMS. A node that is elected in the target's place with the slots keeps them, as it keeps all other slots. It cannot know whether
- * the target was sure. So it continues the claim in its own epoch, and writes when it is sure in the same way. So does a target
- * whose nodes file lacked the claim.
+ * <p>CLAIMS. A node that replaces the target and was elected with the slots keeps them, like all its other slots. It cannot know whether
+ * the target's claim was confirmed. It therefore resumes the claim in its own epoch, and writes once that is confirmed in the same way. So
+ * does a target whose nodes file lacked the claim.
  */
 final class HandOverRecovery {
 
@@ -29,7 +29,7 @@ final class HandOverRecovery {
     private final RemoteGrants known;
     private final Grants grants;
 
-    /** Claims that are not confirmed yet. This node continues with them one by one. */
+    /** The claims that are not confirmed yet. This node resumes them one by one. */
     private final Deque<OpenHandOver> claims = new ArrayDeque<>();
 
     HandOverRecovery(ClusterState state, RemoteGrants known, Grants grants) {
@@ -38,7 +38,7 @@ final class HandOverRecovery {
         this.grants = grants;
     }
 
-    /** A claim from before a restart; there may be several. */
+    /** Restores a claim from before a restart; there may be several. */
     void restore(OpenHandOver claim) {
         claims.add(claim);
     }
@@ -71,7 +71,7 @@ final class HandOverRecovery {
         state.failover.elected = false;
     }
 
-    /** To be called after every input, as a primary. */
+    /** Called after every input while this node is a primary. */
     void step() {
         if (!state.handOver.regained.isEmpty()) {
             List<SlotGrant> toMe = known.stored().stream().filter(grant -> grant.target().equals(state.myself.id)).toList();

@@ -4,7 +4,7 @@ import io.granary.gossip.HandOvers;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.failover.HigherEpoch;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.state.ClusterState;
@@ -17,27 +17,27 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots whose data comes to this primary, and the config epoch in which it will claim them: its own, once that is
- * greater than the source's.
+ * The target's side of a hand-over: the slots that this primary imports, and the config epoch in which it will claim them. That is its own
+ * epoch, once it is greater than the source's.
  *
- * <p>A primary that needs a greater epoch takes it without a vote ({@link HigherEpoch}), as no vote is needed for slots that
- * it owns.
+ * <p>A primary that needs a greater epoch takes it without an election ({@link EpochBump}), because it needs no votes for slots that it
+ * owns.
  */
 final class Imports {
 
-    private static final int LIMIT = 64;
-    private static final long PATIENCE_MS = 5000;
+    private static final int MAX_IMPORTS = 64;
+    private static final long EPOCH_TIMEOUT_MS = 5000;
 
-    /** How long a complete import keeps other imports from getting a greater epoch. Its source may have failed. */
-    private static final long GRANT_MS_MAX = 15_000;
+    /** How long a complete import prevents other imports from getting a greater epoch. Its source may have failed. */
+    private static final long GRANT_TIMEOUT_MS = 15_000;
 
     private static final class Import {
         private final SlotSet slots;
         private final NodeId source;
         private final boolean stale;
         private boolean refused;
-        /** Whether the source has got an epoch. It asks again when all data have arrived, and then grants the slots. */
-        private boolean answered;
+        /** Whether the source has received an epoch. It requests one again when all data has arrived, and then grants the slots. */
+        private boolean epochSent;
         private long awaitsGrantUntilMs;
 
         Import(SlotSet slots, NodeId source, boolean stale) {
@@ -47,16 +47,16 @@ final class Imports {
         }
     }
 
-    private record Question(long number, Import asked, long untilMs) {}
+    private record PendingRequest(long requestId, Import imported, long deadlineMs) {}
 
     private final ClusterState state;
-    private final HigherEpoch higher;
+    private final EpochBump epochBump;
     private final Map<String, Import> imports = new LinkedHashMap<>();
-    private final List<Question> questions = new ArrayList<>();
+    private final List<PendingRequest> pendingRequests = new ArrayList<>();
 
-    Imports(ClusterState state, HigherEpoch higher) {
+    Imports(ClusterState state, EpochBump epochBump) {
         this.state = state;
-        this.higher = higher;
+        this.epochBump = epochBump;
     }
 
     void restore(OpenHandOver open) {
@@ -77,10 +77,10 @@ final class Imports {
     }
 
     /**
-     * Answers with the config epoch in which this node will claim the slots, at once or when a majority has permitted a greater
-     * epoch. Returns the reason for a refusal, or null.
+     * Replies with the config epoch in which this node will claim the slots, at once or when a majority has approved a greater epoch.
+     * Returns the reason for a refusal, or null.
      */
-    @Nullable String prepare(long number, OperatorRequest.PrepareClaim step) {
+    @Nullable String prepare(long requestId, OperatorRequest.PrepareClaim step) {
         if (!state.myself.isPrimary() || !state.data.mayChangeClaim()) {
             return "only a master with all of its data takes slots";
         }
@@ -92,18 +92,18 @@ final class Imports {
         if (refusal != null) {
             return refusal;
         }
-        Import asked = imports.get(step.job());
-        if (asked == null) {
-            asked = new Import(step.slots(), step.source(), false);
-            imports.put(step.job(), asked);
+        Import imported = imports.get(step.job());
+        if (imported == null) {
+            imported = new Import(step.slots(), step.source(), false);
+            imports.put(step.job(), imported);
             state.changedDurably();
         }
         if (state.myself.configEpoch() > source.configEpoch()) {
-            answer(number, asked);
+            replyWithEpoch(requestId, imported);
         } else {
-            asked.awaitsGrantUntilMs = 0;
-            questions.add(new Question(number, asked, state.nowMs + PATIENCE_MS));
-            higher.wantAfterGrants();
+            imported.awaitsGrantUntilMs = 0;
+            pendingRequests.add(new PendingRequest(requestId, imported, state.nowMs + EPOCH_TIMEOUT_MS));
+            epochBump.requestAfterGrants();
         }
         return null;
     }
@@ -129,41 +129,41 @@ final class Imports {
         if (!others.isEmpty()) {
             return "slot " + others.next(0) + " is not " + source + "'s to give";
         }
-        if (known == null && imports.size() == LIMIT) {
+        if (known == null && imports.size() == MAX_IMPORTS) {
             return "too many imports";
         }
         return known == null && imports.values().stream().anyMatch(each -> each.slots.intersects(step.slots()))
                 ? "slots are being imported already" : null;
     }
 
-    private void answer(long number, Import asked) {
-        if (asked.answered) {
-            asked.awaitsGrantUntilMs = state.nowMs + GRANT_MS_MAX;
+    private void replyWithEpoch(long requestId, Import imported) {
+        if (imported.epochSent) {
+            imported.awaitsGrantUntilMs = state.nowMs + GRANT_TIMEOUT_MS;
         }
-        asked.answered = true;
-        state.out.afterSave(new Output.Answer(number, Long.toString(state.myself.configEpoch()), null));
+        imported.epochSent = true;
+        state.out.afterSave(new Output.Answer(requestId, Long.toString(state.myself.configEpoch()), null));
     }
 
     void tick() {
-        questions.removeIf(question -> {
-            boolean late = state.nowMs > question.untilMs;
+        pendingRequests.removeIf(request -> {
+            boolean late = state.nowMs > request.deadlineMs;
             if (late) {
-                state.out.add(new Output.Answer(question.number, null, "ERR " + HandOvers.NO_MAJORITY));
+                state.out.add(new Output.Answer(request.requestId, null, "ERR " + HandOvers.NO_MAJORITY));
             }
             return late;
         });
-        if (!questions.isEmpty()) {
-            higher.wantAfterGrants();
+        if (!pendingRequests.isEmpty()) {
+            epochBump.requestAfterGrants();
         }
     }
 
-    /** To be called after every input: answers the requests that have waited for a greater epoch. */
+    /** Replies to the requests that have waited for a greater epoch. Called after every input. */
     void step() {
-        questions.removeIf(question -> {
-            Node source = state.node(question.asked.source);
+        pendingRequests.removeIf(request -> {
+            Node source = state.node(request.imported.source);
             boolean greater = source == null || state.myself.configEpoch() > source.configEpoch();
             if (greater) {
-                answer(question.number, question.asked);
+                replyWithEpoch(request.requestId, request.imported);
             }
             return greater;
         });
@@ -182,15 +182,16 @@ final class Imports {
     }
 
     /**
-     * Whether this node can speak for the target. A predecessor of the target may still believe that it leads the shard, and would say no
-     * to a claim that a majority has. It has a lower epoch than the claim, and gets no greater one. Any other primary gets one here.
+     * Whether this node may reply on behalf of the target. A predecessor of the target may still believe that it leads the shard, and would
+     * refuse a claim that a majority has confirmed. It has a lower epoch than the claim, and cannot get a greater one. Any other primary
+     * gets one here.
      */
     boolean mayAnswer(OperatorRequest.ClaimSlots step) {
-        boolean may = knows(step.job()) || state.myself.configEpoch() >= step.epoch() || state.myself.id.equals(step.source());
-        if (!may) {
-            higher.want();
+        boolean permitted = knows(step.job()) || state.myself.configEpoch() >= step.epoch() || state.myself.id.equals(step.source());
+        if (!permitted) {
+            epochBump.request();
         }
-        return may;
+        return permitted;
     }
 
     /** Returns why this node will never claim the slots for this job, or null if it may claim them. A refusal is final. */
@@ -200,16 +201,16 @@ final class Imports {
         if (known == null) {
             return "this import is not known here";
         }
-        boolean given = !known.stale && !known.refused
+        boolean matches = !known.stale && !known.refused
                 && known.slots.equals(step.slots()) && known.source.equals(step.source());
-        if (!given) {
+        if (!matches) {
             known.refused = true;
             return "this import is not known here";
         }
-        boolean held = me.configEpoch() == step.epoch() && state.storedConfigEpoch == step.epoch() && state.data.mayChangeClaim()
-                && !UnresolvedElections.bars(me, me.configEpoch());
-        known.refused = !held;
-        return held ? null : "the epoch is " + me.configEpoch() + " now";
+        boolean epochValid = me.configEpoch() == step.epoch() && state.storedConfigEpoch == step.epoch() && state.data.mayChangeClaim()
+                && !UnresolvedElections.isContested(me, me.configEpoch());
+        known.refused = !epochValid;
+        return epochValid ? null : "the epoch is " + me.configEpoch() + " now";
     }
 
     void forget(String job) {
@@ -218,11 +219,11 @@ final class Imports {
         }
     }
 
-    /** This node is no longer a primary, so its imports end. */
+    /** Called when this node is no longer a primary, which ends its imports. */
     void clear() {
-        questions.forEach(question ->
-                state.out.add(new Output.Answer(question.number, null, "ERR this node is no master any more")));
-        questions.clear();
+        pendingRequests.forEach(request ->
+                state.out.add(new Output.Answer(request.requestId, null, "ERR this node is no master any more")));
+        pendingRequests.clear();
         if (!imports.isEmpty()) {
             imports.clear();
             state.changedDurably();

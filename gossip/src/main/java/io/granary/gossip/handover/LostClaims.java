@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Slots that this target has claimed, and has lost to the source's shard before either side was sure. A replica of the target may still be
- * elected with them, and its claim may win. So the target keeps their keys until the source is sure and ends its grant.
+ * The slots that this target has claimed, and has lost to the source's shard before either claim was confirmed. A replica of the target may
+ * still be elected with them, and its claim may win. The target therefore keeps their keys until the source's claim is confirmed and it
+ * ends its grant.
  */
 final class LostClaims {
 
@@ -23,8 +24,8 @@ final class LostClaims {
         this.known = known;
     }
 
-    /** Notes the slots of a claim that this node does not own any more. */
-    void note(OpenHandOver claim) {
+    /** Records the slots of a claim that this node no longer owns. */
+    void add(OpenHandOver claim) {
         SlotSet lost = claim.slots().minus(state.myself.slots());
         if (!lost.isEmpty()) {
             claims.add(new OpenHandOver(Stage.CLAIM, claim.job(), lost, claim.other(), claim.epoch()));
@@ -44,7 +45,7 @@ final class LostClaims {
         return slots;
     }
 
-    /** Forgets the claims whose grants are over. Returns the slots whose keys can go. */
+    /** Drops the claims whose grants are finished. Returns the slots whose keys can be deleted. */
     SlotSet takeEnded() {
         SlotSet before = slots();
         if (claims.removeIf(claim -> !known.isOpen(claim.job()))) {

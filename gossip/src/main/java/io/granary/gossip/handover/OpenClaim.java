@@ -14,30 +14,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slots that this node has claimed at the end of a hand-over and may not write to yet: the target takes them, or the source
- * takes them back.
+ * A claim at the end of a hand-over, to whose slots this node may not write yet: the target takes them, or the source reclaims them.
  *
- * <p>The claim is stored first. Then this node's replicas are told, so that none can be elected that does not know of it,
- * and then all nodes. Two conditions make the claim safe: a majority has it on disk ({@link QuorumConfirmation}), and no
- * election is open that another node could have won with these slots. Then no other node can get them without this node's
- * consent. That is stored, too, before the first write. Until then the epoch of the claim must not change: with a greater
- * one it would beat the claim of a replica of the other side that was elected rightfully. Only a {@code Reelection} may change it.
+ * <p>The claim is stored first. It is then announced to this node's replicas, so that none can be elected without knowing it, and then to
+ * all nodes. Two conditions make the claim safe: a majority has it on disk ({@link QuorumConfirmation}), and no election is unresolved that
+ * another node could have won with these slots. No other node can then get them without this node's consent. That is stored, too, before
+ * the first write. Until then, the epoch of the claim must not change: a greater one would override the claim of a legitimately elected
+ * replica of the other side. Only a {@code Reelection} may change it.
  *
- * <p>A claim that takes the last slots of a voter is confirmed once more. A majority tells this node all decisions, and then most
- * remaining voters store them ({@code KnownOwners}). Otherwise a decision could leave the cluster with the voters that have stored it.
+ * <p>A claim that takes the last slots of a voter is confirmed twice. First a majority sends this node all decisions, and then a majority
+ * of the remaining voters stores them ({@code KnownOwners}). Otherwise a decision could be lost with the voters that have stored it.
  */
 final class OpenClaim {
 
-    private enum Stage { STORING, TELLING_REPLICAS, TELLING_ALL, ENDING }
+    private enum Stage { STORING, ANNOUNCING_TO_REPLICAS, ANNOUNCING_TO_ALL, ENDING }
 
     /** The state of a claim. */
     enum Outcome {
         OPEN,
-        /** The slots are this node's, and writes may begin. */
+        /** This node owns the slots, and writes may start. */
         CONFIRMED,
         /** Another node has them. */
         LOST,
-        /** The claim could not be stored, and no other node has heard of it. */
+        /** The claim could not be stored, and no other node knows of it. */
         UNDONE
     }
 
@@ -45,40 +44,41 @@ final class OpenClaim {
     private final Messages messages;
     private final UnresolvedElections unresolved;
     private final String job;
-    private final Node rival;
+    private final Node counterpart;
     private final long epoch;
-    private final boolean back;
+    private final boolean reclaiming;
     private SlotSet slots;
     private Stage stage = Stage.STORING;
     private long generation;
     private @Nullable QuorumConfirmation confirmation;
     private boolean failed;
 
-    /** Whether {@link #confirmation} began when a majority had told this node the owners that it knows. */
-    private boolean passesOn;
+    /** Whether {@link #confirmation} is the second one, which started after a majority had sent this node its known owners. */
+    private boolean secondRound;
 
     /**
-     * @param rival the other side, which has the slots unless this claim succeeds
-     * @param back whether this node is the source, and takes the slots back
+     * @param counterpart the other side, which has the slots unless this claim succeeds
+     * @param reclaiming whether this node is the source, and reclaims the slots
      */
-    OpenClaim(ClusterState state, Messages messages, UnresolvedElections unresolved, OpenHandOver open, Node rival, boolean back) {
+    OpenClaim(ClusterState state, Messages messages, UnresolvedElections unresolved, OpenHandOver open, Node counterpart,
+            boolean reclaiming) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
         this.job = open.job();
         this.slots = open.slots();
         this.epoch = open.epoch();
-        this.rival = rival;
-        this.back = back;
+        this.counterpart = counterpart;
+        this.reclaiming = reclaiming;
         this.generation = state.out.nextGeneration();
     }
 
     /**
-     * Makes this node the owner of the slots. Other nodes are told when that is stored. Slots that this node owns already stay in its
-     * messages, because a voter would take a message without them for the end of the claim.
+     * Makes this node the owner of the slots, which is announced once it is stored. Slots that this node already owns stay in its messages,
+     * because a voter would interpret a message without them as a withdrawal of the claim.
      */
     void begin() {
-        state.handOver.untold = slots.minus(state.myself.slots());
+        state.handOver.unannounced = slots.minus(state.myself.slots());
         state.assign(slots, state.myself);
         state.changedDurably();
     }
@@ -91,12 +91,12 @@ final class OpenClaim {
         return slots;
     }
 
-    Node rival() {
-        return rival;
+    Node counterpart() {
+        return counterpart;
     }
 
-    boolean isBack() {
-        return back;
+    boolean isReclaim() {
+        return reclaiming;
     }
 
     /** The form in which the claim is stored; null once a majority has confirmed it. */
@@ -105,28 +105,28 @@ final class OpenClaim {
     }
 
     OpenHandOver record() {
-        return new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch());
+        return new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, counterpart.id, state.myself.configEpoch());
     }
 
-    void answered(Node node, BusHeader pong) {
+    void onPong(Node node, BusHeader pong) {
         if (confirmation != null) {
-            confirmation.answered(node, pong);
+            confirmation.onPong(node, pong);
         }
     }
 
     void saveFailed() {
-        failed = stage == Stage.STORING && !back && !state.handOver.untold.isEmpty();
+        failed = stage == Stage.STORING && !reclaiming && !state.handOver.unannounced.isEmpty();
     }
 
     void tick() {
         if (confirmation != null) {
-            ask(confirmation);
+            request(confirmation);
         }
     }
 
     Outcome step() {
-        // A target goes on without a slot that an operator has given to another node: it may have the only copy of the rest.
-        slots = back ? slots : slots.and(state.myself.slots());
+        // A target continues without a slot that an operator has given to another node: it may have the only copy of the rest.
+        slots = reclaiming ? slots : slots.and(state.myself.slots());
         if (slots.isEmpty() || !state.myself.slots().containsAll(slots)) {
             return Outcome.LOST;
         }
@@ -134,19 +134,19 @@ final class OpenClaim {
             return Outcome.UNDONE;
         }
         if (stage == Stage.STORING && state.out.isStored(generation)) {
-            tell(Stage.TELLING_REPLICAS, true);
+            announce(Stage.ANNOUNCING_TO_REPLICAS, true);
         }
-        if (stage == Stage.TELLING_REPLICAS && confirmation != null
-                && replicas().stream().allMatch(confirmation::isGivenBy)) {
-            QuorumConfirmation asked = tell(Stage.TELLING_ALL, false);
+        if (stage == Stage.ANNOUNCING_TO_REPLICAS && confirmation != null
+                && replicas().stream().allMatch(confirmation::isConfirmedBy)) {
+            QuorumConfirmation round = announce(Stage.ANNOUNCING_TO_ALL, false);
             messages.broadcastClaims();
-            ask(asked);
+            request(round);
         }
-        if (removesVoter() && !passesOn && (isStoredByMajority(formerOwners()) || isStoredByMajority(activeOwners()))) {
-            passesOn = true;
-            tell(Stage.TELLING_ALL, false);
+        if (removesVoter() && !secondRound && (isStoredByMajority(formerOwners()) || isStoredByMajority(activeOwners()))) {
+            secondRound = true;
+            announce(Stage.ANNOUNCING_TO_ALL, false);
         }
-        if (stage == Stage.TELLING_ALL && confirmation != null && !mustPassOn() && isSafe(confirmation)) {
+        if (stage == Stage.ANNOUNCING_TO_ALL && confirmation != null && !needsSecondRound() && isSafe(confirmation)) {
             stage = Stage.ENDING;
             confirmation = null;
             generation = state.out.nextGeneration();
@@ -155,20 +155,20 @@ final class OpenClaim {
         return stage == Stage.ENDING && state.out.isStored(generation) ? Outcome.CONFIRMED : Outcome.OPEN;
     }
 
-    private QuorumConfirmation tell(Stage next, boolean onlyReplicas) {
+    private QuorumConfirmation announce(Stage next, boolean onlyReplicas) {
         stage = next;
-        state.handOver.toldReplicas = onlyReplicas;
-        state.handOver.untold = onlyReplicas ? state.handOver.untold : SlotSet.EMPTY;
-        QuorumConfirmation question = new QuorumConfirmation(state, messages, 0);
-        confirmation = question;
-        ask(question);
-        return question;
+        state.handOver.announcedToReplicas = onlyReplicas;
+        state.handOver.unannounced = onlyReplicas ? state.handOver.unannounced : SlotSet.EMPTY;
+        QuorumConfirmation round = new QuorumConfirmation(state, messages, 0);
+        confirmation = round;
+        request(round);
+        return round;
     }
 
-    private void ask(QuorumConfirmation question) {
-        question.ask(replicas());
-        if (stage == Stage.TELLING_ALL) {
-            question.ask(state.voters.all(formerOwners()));
+    private void request(QuorumConfirmation round) {
+        round.request(replicas());
+        if (stage == Stage.ANNOUNCING_TO_ALL) {
+            round.request(state.voters.all(formerOwners()));
         }
     }
 
@@ -176,13 +176,13 @@ final class OpenClaim {
         return state.nodes().stream().filter(node -> node.primary == state.myself && !node.isFailing()).toList();
     }
 
-    /** The primaries that had slots before this claim. If they vote, a majority of them can elect a replica of the other side. */
+    /** The primaries that had slots before this claim. If they are the voters, a majority of them can elect a replica of the other side. */
     private List<Node> formerOwners() {
         List<Node> voters = new ArrayList<>();
         for (Node node : state.nodes()) {
             boolean gotFirst = node == state.myself && node.slotCount() == slots.size();
-            boolean gaveLast = node == rival && node.isPrimary() && !back;
-            if (gotFirst ? back : node.ownsSlots() || gaveLast) {
+            boolean gaveLast = node == counterpart && node.isPrimary() && !reclaiming;
+            if (gotFirst ? reclaiming : node.ownsSlots() || gaveLast) {
                 voters.add(node);
             }
         }
@@ -190,56 +190,56 @@ final class OpenClaim {
     }
 
     /**
-     * See {@link OwnHandOver#abstains}. Two voters may get further ones without this: each majority of up to four nodes includes one of
-     * them.
+     * See {@link OwnHandOver#abstains}. Two voters may gain further ones without abstention: each majority of up to four nodes includes one
+     * of them.
      */
-    boolean changesVotersUnheard() {
+    boolean hasUnconfirmedVoterChange() {
         return changesVoters() && formerOwners().size() >= (removesVoter() ? 2 : 3)
-                && (mustPassOn() || !isStoredByMajority(activeOwners()));
+                && (needsSecondRound() || !isStoredByMajority(activeOwners()));
     }
 
     boolean changesVoters() {
         return stage != Stage.ENDING && state.voters.list().countsOwners()
-                && (removesVoter() || (!back && state.myself.slotCount() == slots.size()));
+                && (removesVoter() || (!reclaiming && state.myself.slotCount() == slots.size()));
     }
 
     private boolean removesVoter() {
-        return state.voters.list().countsOwners() && !back && rival.isPrimary() && !rival.ownsSlots();
+        return state.voters.list().countsOwners() && !reclaiming && counterpart.isPrimary() && !counterpart.ownsSlots();
     }
 
-    private boolean mustPassOn() {
-        return removesVoter() && !(passesOn && isStoredByMajority(state.owners()));
+    private boolean needsSecondRound() {
+        return removesVoter() && !(secondRound && isStoredByMajority(state.owners()));
     }
 
-    /** Other nodes that abstain cannot speak for the former voters. */
+    /** Other nodes that abstain cannot confirm on behalf of the previous voters. */
     private List<Node> activeOwners() {
         return formerOwners().stream().filter(voter -> !voter.abstains).toList();
     }
 
     private boolean isStoredByMajority(List<Node> voters) {
-        return stage == Stage.TELLING_ALL && confirmation != null && confirmation.isStoredByMajority(voters);
+        return stage == Stage.ANNOUNCING_TO_ALL && confirmation != null && confirmation.isStoredByMajority(voters);
     }
 
-    private boolean isSafe(QuorumConfirmation question) {
+    private boolean isSafe(QuorumConfirmation round) {
         Node me = state.myself;
-        // the epoch is a later one if this node was elected anew
+        // the epoch is a later one if this node was re-elected
         return me.configEpoch() >= epoch
                 && state.storedConfigEpoch == me.configEpoch()
-                && !UnresolvedElections.bars(me, me.configEpoch())
+                && !UnresolvedElections.isContested(me, me.configEpoch())
                 && state.data.mayChangeClaim()
-                && !unresolved.isOpenOver(rival)
-                && !unresolved.mayHideWinner(rival, me.configEpoch())
-                // otherwise several new voters could confirm each other, unknown to most former voters
-                && !changesVotersUnheard()
-                && question.step(formerOwners());
+                && !unresolved.mayHaveUnknownSuccessor(counterpart)
+                && !unresolved.mayHideWinner(counterpart, me.configEpoch())
+                // otherwise several new voters could confirm each other, unknown to most of the previous voters
+                && !hasUnconfirmedVoterChange()
+                && round.step(formerOwners());
     }
 
     /** Ends the claim with any outcome. */
     void end(Outcome outcome) {
-        state.handOver.untold = SlotSet.EMPTY;
-        state.handOver.toldReplicas = false;
+        state.handOver.unannounced = SlotSet.EMPTY;
+        state.handOver.announcedToReplicas = false;
         if (outcome == Outcome.UNDONE) {
-            state.assign(slots, rival);
+            state.assign(slots, counterpart);
         }
         state.changedDurably();
     }

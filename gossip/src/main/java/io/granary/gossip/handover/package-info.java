@@ -1,2 +1,4 @@
-/** How slots whose data has been copied go from one primary to another, without a moment in which both write to them. */
+/**
+ * The hand-over at the end of a slot migration: it transfers the ownership of slots, without a moment in which both sides write to them.
+ */
 package io.granary.gossip.handover;

@@ -6,7 +6,6 @@ import io.granary.gossip.Intact;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
-import io.granary.gossip.WriteQuorum.Surroundings;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,14 +13,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One decision of a primary on the replicas that it wants in its in-sync set. Safety does not depend on this choice: {@link StoredQuorum}
- * makes the change to any set safe. The choice decides which failures the shard survives.
- *
+ * A primary's choice of the replicas in its in-sync set. Safety does not depend on this choice, because {@link StoredQuorum} makes the
+ * change to any set safe. The choice determines which failures the shard survives.
  * <ol>
- * <li>A replica joins when it has caught up and is intact. With {@code cluster-write-quorum zones}, only replicas of other zones join.
- * <li>A new member replaces an absent one. So a shard has as many members as it has had nodes at one time.
- * <li>A silent replica leaves. Among three or more members the set keeps two nodes, as with Kafka's {@code min.insync.replicas=2}: if all
- *     replicas fall silent together, the fault is probably on the primary's machine.
+ * <li>A replica joins when it has caught up and is intact. With {@code cluster-write-quorum zones}, only replicas in other zones join.
+ * <li>A new member replaces an absent one, so a shard has as many members as it has had nodes at one time.
+ * <li>An unresponsive replica is removed. With three or more members, the set keeps two nodes, as with Kafka's
+ *     {@code min.insync.replicas=2}: if all replicas stop responding together, the fault is probably on the primary's machine.
  * <li>A replica with {@code cluster-replica-no-failover} counts only while no other replica keeps up. Otherwise it could be the only
  *     survivor with an acknowledged write, and no replica could be elected.
  * </ol>
@@ -31,19 +29,19 @@ final class InSyncPolicy {
     /** Both sets include the primary. */
     record Choice(Set<NodeId> members, Set<NodeId> set) {}
 
-    private final Surroundings around;
+    private final QuorumContext context;
     private final ClusterView view;
     private final InSyncState state;
     private final boolean active;
     private final Set<NodeId> online;
 
     /** @param active whether the primary has a stored record of its term, or needs none */
-    InSyncPolicy(Surroundings around, ClusterView view, InSyncState state, boolean active) {
-        this.around = around;
+    InSyncPolicy(QuorumContext context, ClusterView view, InSyncState state, boolean active) {
+        this.context = context;
         this.view = view;
         this.state = state;
         this.active = active;
-        online = around.followers();
+        online = context.followers();
     }
 
     /**
@@ -52,22 +50,22 @@ final class InSyncPolicy {
      */
     Choice choose(Set<NodeId> formerMembers, Set<NodeId> counted, @Nullable NodeId predecessor) {
         Set<NodeId> set = new HashSet<>(counted);
-        online.stream().filter(node -> around.isCaughtUp(node) && !recovers(node)).forEach(set::add);
+        online.stream().filter(node -> context.isCaughtUp(node) && !isCatchingUp(node)).forEach(set::add);
         set.removeIf(node -> !mayCount(node));
         Set<NodeId> members = members(formerMembers, set);
-        int fewest = members.size() > 1 || around.countsOtherZones() ? 1 : 0;
-        if (set.size() < fewest) {
+        int minReplicas = members.size() > 1 || context.countsOtherZones() ? 1 : 0;
+        if (set.size() < minReplicas) {
             members.stream().filter(this::mayCount).forEach(set::add);
         }
-        // the first writes wait for a predecessor only if that has kept running
-        remove(set, node -> !active && node.equals(predecessor) && around.acknowledged(node) == 0
-                && (has(node, NodeFlag.FAIL) || state.copies().get(node) != Intact.YES), fewest);
+        // the first writes wait for a predecessor only if it has kept running
+        remove(set, node -> !active && node.equals(predecessor) && context.acknowledged(node) == 0
+                && (has(node, NodeFlag.FAIL) || state.copies().get(node) != Intact.YES), minReplicas);
         if (set.size() == 1) {
             // a restarted replica may need long to load a snapshot
-            remove(set, node -> recovers(node) && online.contains(node) && around.acknowledged(node) == 0, fewest);
+            remove(set, node -> isCatchingUp(node) && online.contains(node) && context.acknowledged(node) == 0, minReplicas);
         }
-        // if writes would be refused without these replicas, too, they had better remain able to take over
-        remove(set, around::isSilent, Math.max(fewest, around.fewestCounted()));
+        // if writes would be rejected even without these replicas, they stay in the set, so that they remain eligible for election
+        remove(set, context::isUnresponsive, Math.max(minReplicas, context.minReplicas()));
         if (set.stream().anyMatch(node -> !has(node, NodeFlag.NOFAILOVER) && confirms(node))) {
             set.removeIf(node -> has(node, NodeFlag.NOFAILOVER));
         }
@@ -80,30 +78,31 @@ final class InSyncPolicy {
     private Set<NodeId> members(Set<NodeId> former, Set<NodeId> set) {
         List<NodeId> joining = set.stream().filter(node -> !former.contains(node) && online.contains(node)).toList();
         Set<NodeId> members = new HashSet<>(joining);
-        former.stream().filter(this::belongs).forEach(members::add);
-        members.stream().filter(node -> !online.contains(node) && (!set.contains(node) || around.isSilent(node))).sorted()
+        former.stream().filter(this::mayBeMember).forEach(members::add);
+        members.stream().filter(node -> !online.contains(node) && (!set.contains(node) || context.isUnresponsive(node))).sorted()
                 .limit(joining.size()).toList().forEach(members::remove);
         return members;
     }
 
     /** Whether another node may be a member. Redis and Valkey nodes never are. */
-    private boolean belongs(NodeId node) {
+    private boolean mayBeMember(NodeId node) {
         return view.node(node) != null && !node.equals(view.myself().id()) && (online.contains(node) || state.copies().containsKey(node))
                 && !(state.mandate().forced() && (has(node, NodeFlag.PFAIL) || has(node, NodeFlag.FAIL)));
     }
 
     private boolean mayCount(NodeId node) {
-        return belongs(node) && (!around.countsOtherZones() || view.isInOtherZone(node));
+        return mayBeMember(node) && (!context.countsOtherZones() || view.isInOtherZone(node));
     }
 
     /** No replica can recover before this primary is active. */
-    private boolean recovers(NodeId node) {
+    private boolean isCatchingUp(NodeId node) {
         return active && state.copies().get(node) != Intact.YES;
     }
 
-    /** A lag may be the result of this primary's own isolation. So it only decides if no replica ever becomes silent by it. */
+    /** Replication lag may result from this primary's own isolation, so it decides only if replicas are never excluded. */
     private boolean confirms(NodeId node) {
-        return around.acknowledged(node) > 0 && !recovers(node) && (around.excludes() ? !around.isSilent(node) : around.isCaughtUp(node));
+        return context.acknowledged(node) > 0 && !isCatchingUp(node)
+                && (context.excludesReplicas() ? !context.isUnresponsive(node) : context.isCaughtUp(node));
     }
 
     private boolean has(NodeId id, NodeFlag flag) {
@@ -112,8 +111,8 @@ final class InSyncPolicy {
     }
 
     /** Removes all unwanted replicas, unless too few would remain. */
-    private static void remove(Set<NodeId> replicas, Predicate<NodeId> unwanted, long fewest) {
-        if (replicas.stream().filter(unwanted.negate()).count() >= fewest) {
+    private static void remove(Set<NodeId> replicas, Predicate<NodeId> unwanted, long minReplicas) {
+        if (replicas.stream().filter(unwanted.negate()).count() >= minReplicas) {
             replicas.removeIf(unwanted);
         }
     }

@@ -11,7 +11,7 @@ import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.StoredRecords;
 import io.granary.gossip.Unreachable;
-import io.granary.gossip.failover.HigherEpoch;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.KnownRecords;
 import io.granary.gossip.state.Link;
@@ -29,19 +29,19 @@ public final class InSyncSets {
     private final Integrity integrity;
     private final Leadership leadership;
     private final UnreachableReplicas unreachable;
-    private InSyncState told = InSyncState.NONE;
-    private long toldChanges = -1;
+    private InSyncState published = InSyncState.NONE;
+    private long publishedChanges = -1;
 
-    public InSyncSets(ClusterState state, Messages messages, HigherEpoch higher) {
+    public InSyncSets(ClusterState state, Messages messages, EpochBump epochBump) {
         this.state = state;
         this.messages = messages;
         this.integrity = new Integrity(state, messages);
-        this.leadership = new Leadership(state, messages, higher);
+        this.leadership = new Leadership(state, messages, epochBump);
         this.unreachable = new UnreachableReplicas(state, messages);
     }
 
     /**
-     * To be called when the nodes and the epochs of the file are known.
+     * Called when the nodes and epochs of the file have been restored.
      *
      * @param latest false for the previous generation of the file, whose mark may have been removed since
      */
@@ -62,36 +62,36 @@ public final class InSyncSets {
                 : new StoredRecords(state.records.fence(), integrity.mark(), leadership.hasLogged(), state.records.all());
     }
 
-    /** This node knows its data files. {@code whole}: they are those of an orderly shutdown. */
-    public void started(boolean whole) {
-        integrity.started(whole);
+    /** Called when this node has loaded its data files. {@code cleanShutdown} says whether they are those of a clean shutdown. */
+    public void started(boolean cleanShutdown) {
+        integrity.started(cleanShutdown);
     }
 
-    /** This node has left its cluster. */
+    /** Called when this node has left its cluster. */
     public void reset() {
         state.records.clear();
         leadership.resign();
     }
 
-    /** To be called for each message of a member, after its epochs. {@code news}: it is the newest one of its sender. */
-    public void heard(Node sender, BusMessage message, boolean news) {
+    /** Called for each message of a member, after its epochs. {@code lastStamp} says whether it is the newest message of its sender. */
+    public void onMessage(Node sender, BusMessage message, boolean newest) {
         BusHeader header = message.header();
-        if (news) {
-            heard(sender, KnownRecords.Support.of(header));
+        if (newest) {
+            onSupport(sender, KnownRecords.Support.of(header));
         }
         if (message instanceof BusMessage.Heartbeat heartbeat) {
             for (PingExtension extension : heartbeat.extensions()) {
                 switch (extension) {
                     case PingExtension.Fence fence -> state.records.learn(fence);
-                    case InSyncRecord record -> heard(sender, record, header);
-                    case PingExtension.Copy copy when news -> heard(sender, copy, header);
+                    case InSyncRecord record -> onRecord(sender, record, header);
+                    case PingExtension.Copy copy when newest -> onCopy(sender, copy, header);
                     default -> { }
                 }
             }
         }
     }
 
-    private void heard(Node sender, KnownRecords.Support support) {
+    private void onSupport(Node sender, KnownRecords.Support support) {
         boolean changed = sender.recordSupport != support;
         sender.recordSupport = support;
         if (support != KnownRecords.Support.NONE || !state.records.areUsed()) {
@@ -99,9 +99,9 @@ public final class InSyncSets {
         }
         if (changed) {
             state.changed();
-            askForRecord();
+            requestRecord();
         }
-        // The record says nothing about the writes of this primary, and would only keep its replicas from taking over.
+        // The record does not cover the writes of this primary, and would only prevent its replicas from taking over.
         InSyncRecord record = sender.ownsSlots() ? state.records.of(sender.shard()) : null;
         if (record != null && state.successorOf(sender, 0) == null) {
             state.records.learn(record.closed());
@@ -109,33 +109,33 @@ public final class InSyncSets {
     }
 
     /** A node that now runs Redis or Valkey may have been the only other voter with the latest record. */
-    private void askForRecord() {
+    private void requestRecord() {
         state.nodes().forEach(node -> node.recordEpoch = ReplicationStatus.NO_EPOCH);
         Link link = state.myself.primary == null ? null : state.myself.primary.openLink();
         if (link != null) {
-            messages.inquire(link);
+            messages.probe(link);
         }
     }
 
-    private void heard(Node sender, InSyncRecord record, BusHeader header) {
+    private void onRecord(Node sender, InSyncRecord record, BusHeader header) {
         state.records.learn(record);
         if (header.isPrimary() && record.shard().equals(sender.shard())) {
             sender.recordEpoch = Math.max(sender.recordEpoch, header.configEpoch());
         }
     }
 
-    private void heard(Node sender, PingExtension.Copy copy, BusHeader header) {
+    private void onCopy(Node sender, PingExtension.Copy copy, BusHeader header) {
         Intact before = state.records.intact(sender);
         sender.copy = copy;
         if (before != state.records.intact(sender)) {
             state.changed();
         }
-        integrity.heard(sender, copy, header);
+        integrity.onCopy(sender, copy, header);
     }
 
-    /** A node has answered {@link Messages#askForConfirmation}. */
-    public void confirmed(Node node, BusHeader pong) {
-        leadership.confirmed(node, pong);
+    /** Handles the reply to {@link Messages#requestConfirmation}. */
+    public void onConfirmation(Node node, BusHeader pong) {
+        leadership.onConfirmation(node, pong);
     }
 
     public void proposed(InSyncRecord record) {
@@ -149,31 +149,31 @@ public final class InSyncSets {
         if (state.records.areUsed()) {
             integrity.tick();
             state.records.dropOrphans();
-            toldChanges = -1;
+            publishedChanges = -1;
         }
     }
 
-    /** To be called after every input, before an election or a vote may depend on the position of this node. */
+    /** Called after every input, before an election or a vote can depend on the log position of this node. */
     public void updateOwnCopy() {
         if (state.records.areUsed() || integrity.mark() != Intact.Mark.NONE) {
             integrity.step(leadership.isComplete());
         }
     }
 
-    /** To be called after every input, when an election may have been won. */
+    /** Called after every input, once an election may have been won. */
     public void step() {
         leadership.step();
         updateOwnCopy();
         InSyncState.Mandate mandate = leadership.mandate();
         Map<NodeId, Unreachable> absent = unreachable.all();
-        if (toldChanges == state.changes() && told.marked() == integrity.isMarked() && told.mandate().equals(mandate)
-                && told.unreachable().equals(absent)) {
+        if (publishedChanges == state.changes() && published.marked() == integrity.isMarked() && published.mandate().equals(mandate)
+                && published.unreachable().equals(absent)) {
             return;
         }
-        toldChanges = state.changes();
+        publishedChanges = state.changes();
         InSyncState now = new InSyncState(state.records.own(), copies(), absent, integrity.isMarked(), mandate);
-        if (!now.equals(told)) {
-            told = now;
+        if (!now.equals(published)) {
+            published = now;
             state.out.addLast(new Output.InSyncChanged(now));
         }
     }

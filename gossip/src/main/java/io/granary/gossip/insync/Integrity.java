@@ -15,35 +15,35 @@ import io.granary.gossip.state.RecoveryState.NodesFileState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this node is {@link Intact}, and the mark with which its next process finds that out.
+ * Tracks whether this node is {@link Intact}, and maintains the mark from which its next process determines that.
  *
- * <p>A replica recovers as in Viewstamped Replication. It first learns from the voters who leads its shard ({@code Recall}), and then asks
- * that primary for its position. No earlier process of the replica can have confirmed a later write. So the replica is intact when it has
- * reached that position.
+ * <p>A replica recovers as in Viewstamped Replication. It first learns from the voters who leads its shard ({@code NodesFileRecovery}), and
+ * then requests that primary's log position. No earlier process of the replica can have confirmed a later write, so the replica is intact
+ * when it has reached that position.
  */
 final class Integrity {
 
-    /** A rolled-back directory has a valid mark. So a node that is ahead has this time to answer before the mark counts. */
+    /** A rolled-back directory has a valid mark, so a node that is ahead gets this time to reply before the mark counts. */
     private static final long MARK_DELAY_MS = 2000;
-    private static final long ASK_AGAIN_MS = 90;
+    private static final long RETRY_INTERVAL_MS = 90;
 
     private final ClusterState state;
     private final Messages messages;
     private Intact intact = Intact.NO;
     private Intact.Mark mark = Intact.Mark.NONE;
 
-    /** Whether the mark is that of the nodes file, and was not compared with the data files yet. */
+    /** Whether the mark comes from the nodes file, and has not been compared with the data files yet. */
     private boolean unchecked;
 
-    /** The save that has removed {@link Intact.Mark#SYNCED}. */
+    /** The generation of the save that has removed {@link Intact.Mark#SYNCED}. */
     private long unmarkedFrom;
 
-    /** This node may have confirmed the log up to here before it was on disk; -1 unless it is intact and syncs each write. */
+    /** This node may have confirmed the log up to this offset before it was on disk; -1 unless it is intact and syncs each write. */
     private long unsyncedOffset = -1;
     private long lastTerm = ReplicationStatus.NO_EPOCH;
     private boolean wasEmpty = true;
 
-    /** The copy of the primary that this replica has to reach; null if it has yet to ask. */
+    /** The primary's copy that this replica must catch up with; null until the primary has reported it. */
     private PingExtension.@Nullable Copy target;
 
     Integrity(ClusterState state, Messages messages) {
@@ -56,9 +56,9 @@ final class Integrity {
         unchecked = true;
     }
 
-    /** This node knows its data files. {@code whole}: they are those of an orderly shutdown. */
-    void started(boolean whole) {
-        if (unchecked && (whole ? mark != Intact.Mark.NONE : mark == Intact.Mark.SYNCED && syncedOffset() >= 0)) {
+    /** Called when this node has loaded its data files. {@code cleanShutdown} says whether they are those of a clean shutdown. */
+    void started(boolean cleanShutdown) {
+        if (unchecked && (cleanShutdown ? mark != Intact.Mark.NONE : mark == Intact.Mark.SYNCED && syncedOffset() >= 0)) {
             intact = Intact.RESTARTED;
         }
         unchecked = false;
@@ -73,18 +73,19 @@ final class Integrity {
         return mark == Intact.Mark.SYNCED || !state.out.isStored(unmarkedFrom);
     }
 
-    /** A node has told its position. Only that in an answer is certainly later than the start of this process. */
-    void heard(Node node, PingExtension.Copy copy, BusHeader header) {
+    /** Handles the log position of a node. Only a position in a reply is certain to be later than the start of this process. */
+    void onCopy(Node node, PingExtension.Copy copy, BusHeader header) {
         InSyncRecord record = state.records.own();
         if (!needsTarget() || node != state.myself.primary || !header.isPrimary() || state.records.intact(node) != Intact.YES
-                || UnresolvedElections.bars(node, header.configEpoch()) || (record != null && record.term() > copy.position().term())) {
+                || UnresolvedElections.isContested(node, header.configEpoch())
+                || (record != null && record.term() > copy.position().term())) {
             return;
         }
         Link link = node.openLink();
-        if (header.stamp() != null && header.stamp().answered() != 0) {
+        if (header.stamp() != null && header.stamp().replyTo() != 0) {
             target = copy;
-        } else if (link != null && node.askedSequence == 0) {
-            messages.inquire(link, false);
+        } else if (link != null && node.pendingPingSequence == 0) {
+            messages.probe(link, false);
         }
     }
 
@@ -98,13 +99,13 @@ final class Integrity {
         if (primary != null && link != null && intact != Intact.YES && state.records.intact(primary) == Intact.YES
                 && state.data.replication().linked()) {
             state.keepTicking();
-            if (needsTarget() && !primary.isFailing() && state.nowMs - primary.askedMs > ASK_AGAIN_MS) {
-                messages.inquire(link, false);
+            if (needsTarget() && !primary.isFailing() && state.nowMs - primary.lastPingMs > RETRY_INTERVAL_MS) {
+                messages.probe(link, false);
             }
         }
     }
 
-    /** To be called after every input. {@code complete}: this primary has every acknowledged write. */
+    /** Called after every input. {@code complete} says whether this primary has every acknowledged write. */
     void step(boolean complete) {
         if (unchecked) {
             return;
@@ -123,7 +124,7 @@ final class Integrity {
         }
         lastTerm = position.hasTerm() ? position.term() : lastTerm;
         updateMark(position);
-        tell(position);
+        advertise(position);
     }
 
     private void updateMark(LogPosition position) {
@@ -142,13 +143,13 @@ final class Integrity {
         return state.data.replication().log().syncedOffset();
     }
 
-    private void tell(LogPosition position) {
+    private void advertise(LogPosition position) {
         Node me = state.myself;
         boolean early = intact == Intact.RESTARTED
                 && (state.nowMs - state.startedMs < MARK_DELAY_MS || state.data.replication().log().loading());
-        Intact told = position.hasTerm() && !early ? intact : Intact.NO;
-        boolean changed = told != state.records.intact(me);
-        me.copy = new PingExtension.Copy(me.shard(), position, told);
+        Intact advertised = position.hasTerm() && !early ? intact : Intact.NO;
+        boolean changed = advertised != state.records.intact(me);
+        me.copy = new PingExtension.Copy(me.shard(), position, advertised);
         if (changed) {
             state.changed();
             for (Node node : state.nodes()) {

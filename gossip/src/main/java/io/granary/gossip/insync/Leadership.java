@@ -8,7 +8,7 @@ import io.granary.gossip.InSyncState;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.failover.HigherEpoch;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.QuorumConfirmation;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
@@ -18,39 +18,39 @@ import io.granary.gossip.state.RecoveryState.NodesFileState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The term of this primary, and how the voters come to store its records.
+ * The term of this primary, and the protocol by which the voters store its in-sync records.
  *
- * <p>TERMS. One process writes the log and the records of a term. The term of a winner is the epoch of its election. A restarted primary
- * needs another one, because a replica may have entries of the old term that the primary has lost. So does a primary whose record is void
- * or superseded. It reserves an epoch: a majority confirms that it was not replaced, and that each later election has a greater epoch. Its
- * config epoch follows later, because that must not change during a hand-over of slots.
+ * <p>TERMS. One process writes the log and the records of a term. The term of an elected primary is the epoch of its election. A restarted
+ * primary needs a new term, because a replica may have entries of the old term that the primary has lost. So does a primary whose record is
+ * void or superseded. It reserves an epoch: a majority confirms that it was not replaced, and that each later election has a greater epoch.
+ * Its config epoch follows later, because it must not change during a hand-over of slots.
  *
- * <p>CONFIG EPOCHS AS FENCING TOKENS. Redis and Valkey confirm a record without storing it. A replica of release 0.6 may trust a set that
- * this primary has logged before its upgrade. But each voter refuses a candidate with an old config epoch. So in both cases, the primary
- * takes a new config epoch before it asks the voters to store a record.
+ * <p>CONFIG EPOCHS AS FENCING TOKENS. Redis and Valkey confirm a record without storing it, and a replica of release 0.6 may trust a set
+ * that this primary has logged before its upgrade. But every voter refuses a candidate with an old config epoch. In both cases, the primary
+ * therefore takes a new config epoch before it has the voters store a record.
  *
- * <p>RELEASE 0.6 BESIDE REDIS voids each term at once. The primary then keeps its term. Its questions carry the fence, so its void records
- * are safe: a candidate has only the last resort.
+ * <p>RELEASE 0.6 IN A CLUSTER WITH REDIS voids each term at once. The primary then keeps its term. Its requests carry the fence, so its
+ * void records are safe: a candidate can use only the fallback of {@code CompletenessCheck}.
  */
 final class Leadership {
 
-    /** A member that only others hear may void each term at once. */
-    private static final long RESERVATION_PAUSE_MS = 500;
+    /** A member that only other nodes can reach may void each term at once. */
+    private static final long RESERVATION_BACKOFF_MS = 500;
 
     private enum Purpose { RESERVE, STORE }
 
-    /** @param generation the save with which this node gives its own answer */
-    private record Question(Purpose purpose, QuorumConfirmation answers, long generation) {}
+    /** @param generation the save with which this node itself confirms */
+    private record Round(Purpose purpose, QuorumConfirmation confirmation, long generation) {}
 
     private final ClusterState state;
     private final Messages messages;
-    private final HigherEpoch higher;
+    private final EpochBump epochBump;
     private String shard = "";
 
-    /** Whether this process has begun its shard, and has proposed no record. It needs no election for its first term. */
+    /** Whether this process has founded its shard, and has proposed no record yet. It needs no election for its first term. */
     private boolean founder = true;
 
-    /** Whether the shard has had a record. The write quorum waits for the next one, also if that was void or reset. */
+    /** Whether the shard has had a record. The write quorum waits for the next one, even if the last was voided or reset. */
     private boolean hadRecord;
     private boolean recorded;
 
@@ -67,12 +67,12 @@ final class Leadership {
     /** The config epoch of this primary when its messages began to carry {@link #proposed}. */
     private long proposedInEpoch;
     private @Nullable InSyncRecord stored;
-    private @Nullable Question question;
+    private @Nullable Round round;
 
-    Leadership(ClusterState state, Messages messages, HigherEpoch higher) {
+    Leadership(ClusterState state, Messages messages, EpochBump epochBump) {
         this.state = state;
         this.messages = messages;
-        this.higher = higher;
+        this.epochBump = epochBump;
     }
 
     void restore(boolean hasLogged) {
@@ -110,33 +110,33 @@ final class Leadership {
         } else if (record.supersedes(proposed)) {
             proposed = record;
             proposedInEpoch = NO_EPOCH;
-            question = null;
+            round = null;
             founder = false;
             hadRecord = true;
         } else {
-            // the write quorum has begun anew, and a version must not have two records
-            enter(NO_EPOCH);
+            // the write quorum has restarted, and a version must not have two records
+            enterTerm(NO_EPOCH);
         }
     }
 
-    void confirmed(Node node, BusHeader pong) {
-        // the former voters may not know of a node that abstains, and elect without it
-        if (question != null && !pong.has(BusHeader.ABSTAINS)) {
-            question.answers.answered(node, pong);
+    void onConfirmation(Node node, BusHeader pong) {
+        // the previous voters may not know of a node that abstains, and may elect without it
+        if (round != null && !pong.has(BusHeader.ABSTAINS)) {
+            round.confirmation.onPong(node, pong);
         }
     }
 
     void tick() {
-        if (question != null) {
+        if (round != null) {
             state.keepTicking();
-            question.answers.remind();
+            round.confirmation.retry();
         }
         if (!state.settings.replicas().writeQuorum() && (founder || term != NO_EPOCH) && needsRecord()) {
-            // a node that is down when the write quorum begins returns with a fence above the present terms
+            // a node that is down when the write quorum is enabled returns with a fence above the current terms
             founder = false;
-            enter(NO_EPOCH);
+            enterTerm(NO_EPOCH);
         }
-        // A winner that was still loading its files continues their history. The first tick may only have overtaken the promotion.
+        // A winner that was still loading its files continues their history. The first tick may just have preceded the promotion.
         LogPosition position = state.data.position();
         if (recorded && !isLoading() && !position.isEmpty() && position.term() < term) {
             state.keepTicking();
@@ -156,7 +156,7 @@ final class Leadership {
         return record != null && state.nodes().stream().anyMatch(node -> node.isFailing() && record.members().contains(node.id));
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     void step() {
         followRole();
         if (!leads()) {
@@ -183,9 +183,9 @@ final class Leadership {
             resign();
         }
         if (state.failover.wonTerm != NO_EPOCH) {
-            // Writes of the old term may only wait for the lease. The log of the other candidate would outrank them.
+            // Writes of the old term may only be waiting for the lease. The log of the other candidate would supersede them.
             state.failover.awaitsRecord |= stored != null;
-            enter(state.failover.wonTerm);
+            enterTerm(state.failover.wonTerm);
             state.failover.wonTerm = NO_EPOCH;
         }
     }
@@ -193,10 +193,10 @@ final class Leadership {
     void resign() {
         recorded = false;
         state.failover.awaitsRecord = false;
-        enter(NO_EPOCH);
+        enterTerm(NO_EPOCH);
     }
 
-    private void enter(long next) {
+    private void enterTerm(long next) {
         if (term != next && state.records.areUsed()) {
             state.changed();
         }
@@ -204,34 +204,34 @@ final class Leadership {
         earlierTicks = 0;
         proposed = null;
         stored = null;
-        question = null;
+        round = null;
     }
 
-    /** Without a write quorum, the record would only keep replicas from taking over. */
+    /** Without a write quorum, the record would only prevent replicas from taking over. */
     private void close(@Nullable InSyncRecord record) {
         if (recorded) {
             resign();
         }
         if (record != null && mayWrite()) {
             state.records.learn(record.closed());
-            messages.tellGranaryNodes();
+            messages.broadcastToGranaryNodes();
         }
     }
 
     private void useRecords() {
         recorded = true;
         if (term != NO_EPOCH && !isUsable(term)) {
-            enter(NO_EPOCH);
+            enterTerm(NO_EPOCH);
         }
         long first = Math.max(0, state.data.position().term());
         if (term == NO_EPOCH && founder && isUsable(first)) {
-            enter(first);
+            enterTerm(first);
         } else if (term == NO_EPOCH && needsRecord() && !isLoading() && mayWrite()) {
             reserve();
         } else if (proposed != null && !proposed.equals(stored) && mayWrite()) {
             store(proposed);
         } else {
-            question = null;
+            round = null;
         }
     }
 
@@ -251,17 +251,17 @@ final class Leadership {
     /** The voters would also confirm a replaced primary, once it claims no slots. */
     private boolean mayWrite() {
         Node me = state.myself;
-        return state.failover.succeeded == null && !UnresolvedElections.bars(me, me.configEpoch())
+        return state.failover.replacedPrimary == null && !UnresolvedElections.isContested(me, me.configEpoch())
                 && state.nodes().stream().noneMatch(node -> node.isPrimary() && node.shard().equals(shard)
                         && (node.ownsSlots() == me.ownsSlots() ? node.configEpoch() > me.configEpoch() : node.ownsSlots()));
     }
 
     private void reserve() {
-        if (question == null || question.purpose != Purpose.RESERVE) {
+        if (round == null || round.purpose != Purpose.RESERVE) {
             if (state.nowMs < nextReservationMs) {
                 return;
             }
-            nextReservationMs = state.nowMs + RESERVATION_PAUSE_MS;
+            nextReservationMs = state.nowMs + RESERVATION_BACKOFF_MS;
             InSyncRecord latest = state.records.latest(shard);
             long usedTerm = Math.max(state.data.position().term(), latest == null ? NO_EPOCH : latest.term());
             reservedTerm = Math.max(Math.max(state.currentEpoch(), usedTerm) + 1, state.records.fence());
@@ -270,7 +270,7 @@ final class Leadership {
         }
         if (isConfirmed(Purpose.RESERVE)) {
             founder = false;
-            enter(reservedTerm);
+            enterTerm(reservedTerm);
             state.out.add(new Output.Reelected(term));
         }
     }
@@ -279,10 +279,10 @@ final class Leadership {
         state.records.learn(record);
         proposedInEpoch = proposedInEpoch == NO_EPOCH ? state.myself.configEpoch() : proposedInEpoch;
         if ((logged || state.hasForeignMember()) && state.storedConfigEpoch <= proposedInEpoch) {
-            question = null;
+            round = null;
             state.keepTicking();
             if (state.myself.configEpoch() <= proposedInEpoch) {
-                higher.want();
+                epochBump.request();
             }
             return;
         }
@@ -293,26 +293,29 @@ final class Leadership {
         state.failover.awaitsRecord = false;
         if (logged) {
             logged = false;
-            state.changedSoft();
+            state.changedLazySave();
         }
         state.changed();
         state.notice("The voters have stored the in-sync set " + record.set().stream().sorted().toList() + " (term " + term + ", version "
                 + record.version() + ")");
-        messages.tellGranaryNodes();
+        messages.broadcastToGranaryNodes();
         if (state.myself.configEpoch() < term) {
             // the config epoch ranks the history of a restarted primary
-            higher.wantAfterGrants();
+            epochBump.requestAfterGrants();
         }
     }
 
-    /** Asks the voters, unless this question is open. Returns true, once, when a majority has stored what this node knew at that time. */
+    /**
+     * Starts a quorum round unless one is running for this purpose. Returns true, once, when a majority has stored what this node knew at
+     * its start.
+     */
     private boolean isConfirmed(Purpose purpose) {
-        if (question == null || question.purpose != purpose) {
-            question = new Question(purpose, new QuorumConfirmation(state, messages, state.currentEpoch()), state.out.saveAll());
-            question.answers.ask();
+        if (round == null || round.purpose != purpose) {
+            round = new Round(purpose, new QuorumConfirmation(state, messages, state.currentEpoch()), state.out.saveAll());
+            round.confirmation.request();
         }
-        boolean confirmed = question.answers.step() && state.out.isStored(question.generation);
-        question = confirmed ? null : question;
+        boolean confirmed = round.confirmation.step() && state.out.isStored(round.generation);
+        round = confirmed ? null : round;
         return confirmed;
     }
 }

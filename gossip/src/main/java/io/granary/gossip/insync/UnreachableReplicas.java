@@ -12,20 +12,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The failure detector of a primary with a write quorum for the nodes of its shard. It is much faster than the node timeout, because writes
- * wait for these nodes. It uses the bus, whose thread no command or disk delays, so a slow replica is never unreachable.
+ * The failure detector with which a primary with a write quorum watches the nodes of its shard. It is much faster than the node timeout,
+ * because writes wait for these nodes. It uses the bus, whose thread no command or disk can delay, so a slow replica is never unreachable.
  *
- * <p>A primary must not blame a replica for its own isolation. So the detector's clock is the <em>contact time</em>: the latest time since
- * which a majority of the voters has answered a ping. A gap in the contact does not count as silence. It even extends the limit by its
- * length, because TCP's retransmission backoff can delay a connection for as long as the outage has lasted.
+ * <p>A primary must not blame a replica for its own isolation. The detector's clock is therefore the <em>contact time</em>: the latest time
+ * since which a majority of the voters has replied to a ping. A gap in the contact does not count as silence. It even extends the timeout
+ * by its length, because TCP's retransmission backoff can delay a connection for as long as the outage has lasted.
  */
 final class UnreachableReplicas {
 
-    private static final long SILENCE_MS = 1000;
-    private static final long PING_MS = 150;
+    private static final long SILENCE_TIMEOUT_MS = 1000;
+    private static final long PING_INTERVAL_MS = 150;
 
     private static final class Peer {
-        private long heardMs;
+        private long receivedMs;
         /** Negative after a gap in the contact. */
         private long silenceMs;
         private long refusedMs = Long.MAX_VALUE;
@@ -37,7 +37,7 @@ final class UnreachableReplicas {
     private long contactMs;
 
     /** When this primary last had no reason to ping the voters. */
-    private long restedMs;
+    private long idleMs;
 
     UnreachableReplicas(ClusterState state, Messages messages) {
         this.state = state;
@@ -48,22 +48,22 @@ final class UnreachableReplicas {
     void tick(boolean renewsLease) {
         peers.keySet().removeIf(node -> !isWatched(node));
         state.nodes().stream().filter(this::isWatched).forEach(node -> peers.computeIfAbsent(node, _ -> new Peer()));
-        restedMs = renewsLease && !peers.isEmpty() ? restedMs : state.nowMs;
+        idleMs = renewsLease && !peers.isEmpty() ? idleMs : state.nowMs;
         if (peers.isEmpty()) {
             return;
         }
         long elapsedMs = advanceContact();
         peers.forEach((node, peer) -> {
-            if (node.dataReceivedMs != peer.heardMs) {
-                peer.heardMs = node.dataReceivedMs;
+            if (node.dataReceivedMs != peer.receivedMs) {
+                peer.receivedMs = node.dataReceivedMs;
                 peer.silenceMs = 0;
-            } else if (peer.silenceMs < SILENCE_MS) {
+            } else if (peer.silenceMs < SILENCE_TIMEOUT_MS) {
                 peer.silenceMs = Math.max(peer.silenceMs + elapsedMs, -state.settings.nodeTimeoutMs());
             }
         });
         if (renewsLease) {
-            peers.keySet().stream().filter(node -> state.nowMs - node.dataReceivedMs >= PING_MS).forEach(this::ping);
-            // the lease asks Redis and Valkey voters only three times in a node timeout
+            peers.keySet().stream().filter(node -> state.nowMs - node.dataReceivedMs >= PING_INTERVAL_MS).forEach(this::ping);
+            // the lease pings Redis and Valkey voters only three times per node timeout
             state.voters.all().stream().filter(Node::isForeign).forEach(this::ping);
         }
     }
@@ -71,7 +71,7 @@ final class UnreachableReplicas {
     private void ping(Node node) {
         Link link = node.openLink();
         if (link != null && node.pingSentMs == 0) {
-            messages.inquire(link, false);
+            messages.probe(link, false);
         }
     }
 
@@ -86,7 +86,7 @@ final class UnreachableReplicas {
         long beforeMs = contactMs;
         contactMs = Math.max(contactMs, contactMs());
         long elapsedMs = contactMs - beforeMs;
-        return beforeMs <= restedMs ? 0 : elapsedMs > 2 * Pledges.lengthMs(state) ? -elapsedMs : elapsedMs;
+        return beforeMs <= idleMs ? 0 : elapsedMs > 2 * Pledges.durationMs(state) ? -elapsedMs : elapsedMs;
     }
 
     /** A primary without slots needs no lease, and pings no voter. */
@@ -95,7 +95,7 @@ final class UnreachableReplicas {
                 : state.voters.majorityUntilMs(voter -> voter == state.myself ? state.nowMs : voter.answeredPingSentMs, _ -> true);
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     Map<NodeId, Unreachable> all() {
         if (peers.isEmpty()) {
             return Map.of();
@@ -105,7 +105,7 @@ final class UnreachableReplicas {
             peer.refusedMs = node.refuses ? Math.min(peer.refusedMs, state.nowMs) : Long.MAX_VALUE;
             if (node.refuses && contactMs() >= peer.refusedMs) {
                 all.put(node.id, Unreachable.REFUSES);
-            } else if (peer.silenceMs >= SILENCE_MS) {
+            } else if (peer.silenceMs >= SILENCE_TIMEOUT_MS) {
                 all.put(node.id, Unreachable.SILENT);
             }
         });

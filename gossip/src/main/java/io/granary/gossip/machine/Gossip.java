@@ -1,8 +1,8 @@
 package io.granary.gossip.machine;
 
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.EventReceiver;
 import io.granary.gossip.GossipSettings;
-import io.granary.gossip.Hindrances;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageRoute;
 import io.granary.gossip.MessageType;
@@ -11,27 +11,27 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.failover.BumpEpochRequests;
 import io.granary.gossip.failover.Election;
-import io.granary.gossip.failover.EpochOrders;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.Epochs;
-import io.granary.gossip.failover.FailoverOrders;
+import io.granary.gossip.failover.FailoverCommands;
 import io.granary.gossip.failover.FailoverSafety;
-import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.failover.ManualFailover;
+import io.granary.gossip.failover.NodesFileRecovery;
 import io.granary.gossip.failover.OwnRole;
-import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.ReplicaMigration;
 import io.granary.gossip.failover.ShardSplit;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
-import io.granary.gossip.members.Calm;
 import io.granary.gossip.members.ClusterHealth;
-import io.granary.gossip.members.Duplicates;
+import io.granary.gossip.members.DuplicateDetector;
 import io.granary.gossip.members.FailureDetector;
+import io.granary.gossip.members.IdleDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
-import io.granary.gossip.members.Pinging;
-import io.granary.gossip.members.RollCall;
+import io.granary.gossip.members.PingScheduler;
+import io.granary.gossip.members.VoterProbe;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.ownership.AbsentSource;
 import io.granary.gossip.ownership.IgnoredClaims;
@@ -53,8 +53,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the cluster protocol. It takes one input at a time and returns outputs, which the driver executes in
- * their order. This class only passes each input to the parts that handle it. The parts share one {@link ClusterState}.
+ * The state machine of the cluster protocol. It takes one input at a time and returns outputs, which the driver executes in order. This
+ * class only dispatches each input to the components that handle it. They share one {@link ClusterState}.
  */
 public final class Gossip {
 
@@ -68,22 +68,22 @@ public final class Gossip {
     private final ManualFailover manual;
     private final OwnRole role;
     private final Election election;
-    private final Recall recall;
+    private final NodesFileRecovery fileRecovery;
     private final VoterChange voters;
     private final ShardSplit split;
-    private final EpochOrders epochOrders;
+    private final BumpEpochRequests bumpRequests;
     private final ReplicaMigration migration;
     private final ClusterHealth health;
     private final Epochs epochs;
     private final Links links;
-    private final Pinging pinging;
-    private final Calm calm;
+    private final PingScheduler pings;
+    private final IdleDetector idle;
     private final Membership membership;
-    private final Duplicates duplicates;
+    private final DuplicateDetector duplicates;
     private final FailureDetector failures;
-    private final RollCall rollCall;
-    private final Reception reception;
-    private final Operators operators;
+    private final VoterProbe voterProbe;
+    private final MessageHandler messageHandler;
+    private final OperatorCommands operators;
     private final HandOver handOver;
     private final UnconfirmedClaims unconfirmed;
     private final AbsentSource absence;
@@ -94,8 +94,7 @@ public final class Gossip {
     private long lastTickMs = -1;
 
     /**
-     * Whether this node may have lost a greater config epoch, because its nodes file was damaged and it has loaded the previous
-     * generation.
+     * Whether this node may have lost a greater config epoch, because its nodes file was corrupt and it has loaded the previous generation.
      */
     private boolean mayHaveLostEpoch;
 
@@ -113,7 +112,7 @@ public final class Gossip {
         return gossip;
     }
 
-    /** A node that starts again from its nodes file. */
+    /** A node that restarts from its nodes file. */
     public static Gossip restored(NodesFile.Loaded loaded, GossipSettings settings, RandomGenerator random) {
         Gossip gossip = new Gossip(new Node(loaded.file().myself().id(), "", 0), loaded, settings, random);
         gossip.stored.restore(loaded.file());
@@ -126,17 +125,17 @@ public final class Gossip {
         this.state = new ClusterState(settings, random, myself);
         Blacklist blacklist = new Blacklist(state);
         this.messages = new Messages(state, blacklist);
-        HigherEpoch higher = new HigherEpoch(state, messages);
-        this.epochs = new Epochs(state, messages, higher);
+        EpochBump epochBump = new EpochBump(state, messages);
+        this.epochs = new Epochs(state, messages, epochBump);
         this.manual = new ManualFailover(state, messages);
         this.role = new OwnRole(state, messages, manual);
         RemoteGrants known = new RemoteGrants(state);
         this.safety = new FailoverSafety(state, messages, known);
-        this.inSync = new InSyncSets(state, messages, higher);
+        this.inSync = new InSyncSets(state, messages, epochBump);
         this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
-        this.recall = new Recall(state, messages, known, role, safety.stepDown(), unconfirmed::arrived);
+        this.fileRecovery = new NodesFileRecovery(state, messages, known, role, safety.stepDown(), unconfirmed::arrived);
         this.split = new ShardSplit(state, messages);
-        this.epochOrders = new EpochOrders(state, epochs, higher);
+        this.bumpRequests = new BumpEpochRequests(state, epochs, epochBump);
         this.election = new Election(state, messages, manual, role, safety);
         this.migration = new ReplicaMigration(state, role);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
@@ -144,38 +143,38 @@ public final class Gossip {
         SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known, absence);
         this.health = new ClusterHealth(state);
         this.links = new Links(state, messages);
-        this.pinging = new Pinging(state, messages, links, health);
-        this.calm = new Calm(state, pinging);
-        this.membership = new Membership(state, links, blacklist, pinging);
-        this.duplicates = new Duplicates(state, links, messages);
+        this.pings = new PingScheduler(state, messages, links, health);
+        this.idle = new IdleDetector(state, pings);
+        this.membership = new Membership(state, links, blacklist, pings);
+        this.duplicates = new DuplicateDetector(state, links, messages);
         this.failures = new FailureDetector(state, messages, safety.pledges());
-        this.rollCall = new RollCall(state, messages);
+        this.voterProbe = new VoterProbe(state, messages);
         this.voters = new VoterChange(state, messages, safety, known, this::votersChanged);
         this.handOver = new HandOver(
-                state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
-        this.reception = new Reception(
-                state, links, messages, membership, duplicates, failures, rollCall, claims, epochs, safety.votes(), election, manual,
-                safety, handOver, blacklist, known, recall, voters, inSync);
-        this.operators = new Operators(
+                state, messages, role, safety.unresolved(), epochBump, safety.reelection(), known);
+        this.messageHandler = new MessageHandler(
+                state, links, messages, membership, duplicates, failures, voterProbe, claims, epochs, safety.votes(), election, manual,
+                safety, handOver, blacklist, known, fileRecovery, voters, inSync);
+        this.operators = new OperatorCommands(
                 state, links, messages, membership, failures, epochs,
-                new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims,
-                new SlotMoves(state, messages, epochs, higher, unconfirmed), voters, inSync);
+                new FailoverCommands(state, role, manual, epochs), blacklist, ignoredClaims,
+                new SlotMoves(state, messages, epochs, epochBump, unconfirmed), voters, inSync);
         this.views = new Views(state, messages, handOver);
         this.stored = new StoredState(state, handOver, known, unconfirmed, voters);
     }
 
-    /** The name of this node; another one after CLUSTER RESET HARD. */
+    /** The ID of this node, which changes with CLUSTER RESET HARD. */
     public NodeId myself() {
         return state.myself.id;
     }
 
-    /** What keeps this node from serving, voting or being elected now. */
-    public Hindrances hindrances() {
+    /** The conditions that currently prevent this node from serving, voting or being elected. */
+    public Diagnostics diagnostics() {
         Node me = state.myself;
-        return new Hindrances(
+        return new Diagnostics(
                 state.data.isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
-                health.confirming() || (me.ownsSlots() && state.data.recalls()),
-                me.ownsSlots() && safety.isContested(), election.hindrance(),
+                health.confirming() || (me.ownsSlots() && state.data.isRecovering()),
+                me.ownsSlots() && safety.isContested(), election.delayReason(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided(), duplicates.connected(), voters.overdue());
     }
 
@@ -187,12 +186,12 @@ public final class Gossip {
         return messages.ofClients().route(type);
     }
 
-    /** Which nodes want keyspace events now. */
+    /** The nodes that are subscribed to keyspace events. */
     public List<EventReceiver> eventReceivers() {
         return messages.ofClients().eventReceivers();
     }
 
-    /** Which version of the shared document each other node has. Nodes that have told none are left out. */
+    /** Each other node's version of the shared document. Nodes that have reported none are omitted. */
     public Map<NodeId, String> sharedVersions() {
         Map<NodeId, String> versions = new HashMap<>();
         for (Node node : state.nodes()) {
@@ -203,7 +202,7 @@ public final class Gossip {
         return versions;
     }
 
-    /** Counts a message of a client that was sent to so many nodes. */
+    /** Counts a client's message that was sent to this many nodes. */
     public void countSent(MessageType type, int nodes) {
         messages.ofClients().countSent(type, nodes);
     }
@@ -214,11 +213,11 @@ public final class Gossip {
     }
 
     /**
-     * The time from one tick to the next, in milliseconds. It is longer while the cluster is calm, and any input may end that. So the
-     * driver asks after each input. While ticks are rare, it gives the state of replication before each other input.
+     * The time from one tick to the next, in milliseconds. It is longer while the cluster is idle, and any input may end that, so the
+     * driver calls this after each input. While ticks are rare, the driver also passes the replication status before each other input.
      */
     public long tickMs() {
-        return Math.max(TICK_MS, calm.restMs());
+        return Math.max(TICK_MS, idle.idleIntervalMs());
     }
 
     /**
@@ -228,43 +227,43 @@ public final class Gossip {
      */
     public List<Output> handle(long nowMs, Input input) {
         state.nowMs = nowMs;
-        noticeAbsence(input);
-        if (Calm.endsWith(input)) {
+        detectStall(input);
+        if (IdleDetector.isActivity(input)) {
             state.keepTicking();
         }
         switch (input) {
             case Input.Started _ -> started();
-            case Input.StartedBehind _ -> inspected(false);
-            case Input.StartedWhole _ -> inspected(true);
+            case Input.StartedBehind _ -> onFilesLoaded(false);
+            case Input.StartedWhole _ -> onFilesLoaded(true);
             case Input.Tick _ -> tick();
             case Input.LinkUp up -> links.up(up.link(), up.localIp());
             case Input.LinkDown down -> linkDown(down);
             case Input.Accepted accepted -> links.accepted(accepted.link(), accepted.peerIp(), accepted.localIp());
             case Input.Received received -> received(received);
-            case Input.Asked asked -> asked(asked.number(), asked.request());
+            case Input.Asked asked -> onRequest(asked.number(), asked.request());
             case Input.Reconfigured reconfigured -> configure(reconfigured.settings());
             case Input.Replicated replicated -> replicated(replicated.status());
             case Input.Proposed proposed -> inSync.proposed(proposed.record());
             case Input.WritesPaused paused -> manual.paused(paused.offset());
             case Input.Saved saved -> saved(saved.generation());
             case Input.SaveFailed failed -> saveFailed(failed);
-            case Input.LeaseDemand demand -> pinging.leaseDemand(demand.needed());
+            case Input.LeaseDemand demand -> pings.leaseDemand(demand.needed());
             case Input.EventInterest interest -> {
-                messages.wantEvents(interest.names());
+                messages.subscribeEvents(interest.names());
             }
             case Input.SharedVersion shared -> messages.sharedVersion(shared.version());
         }
         role.leaveDemotedPrimary();
         role.followLeaderOfShard();
-        role.yieldToLaterHistories();
+        role.capDivergentOffset();
         inSync.updateOwnCopy();
         voters.step();
         safety.step();
         election.step();
-        recall.step();
+        fileRecovery.step();
         absence.step();
         handOver.step();
-        epochOrders.step();
+        bumpRequests.step();
         unconfirmed.step();
         operators.step();
         failures.step();
@@ -272,27 +271,27 @@ public final class Gossip {
         return outputs();
     }
 
-    private void inspected(boolean wholeFiles) {
-        inSync.started(wholeFiles);
-        safety.stepDown().started(wholeFiles);
+    private void onFilesLoaded(boolean cleanShutdown) {
+        inSync.started(cleanShutdown);
+        safety.stepDown().started(cleanShutdown);
     }
 
-    private void asked(long number, OperatorRequest request) {
+    private void onRequest(long requestId, OperatorRequest request) {
         if (request instanceof OperatorRequest.HandOverStep step) {
-            handOver.asked(number, step);
+            handOver.onRequest(requestId, step);
         } else if (request instanceof OperatorRequest.SetVoters set) {
-            voters.asked(number, set);
-        } else if (request instanceof OperatorRequest.BumpEpoch && epochOrders.needMajority()) {
-            epochOrders.bump(number);
+            voters.onRequest(requestId, set);
+        } else if (request instanceof OperatorRequest.BumpEpoch && bumpRequests.needMajority()) {
+            bumpRequests.bump(requestId);
         } else {
-            operators.asked(number, request);
+            operators.onRequest(requestId, request);
         }
     }
 
     private void votersChanged() {
         safety.votersChanged();
         election.votersChanged();
-        recall.votersChanged();
+        fileRecovery.votersChanged();
         handOver.votersChanged();
         failures.votersChanged();
     }
@@ -319,13 +318,13 @@ public final class Gossip {
     }
 
     private List<Output> outputs() {
-        state.data.tellShard();
-        role.tellPromotion();
+        state.data.publishShard();
+        role.publishPromotion();
         publishChanges();
-        safety.tellLease();
-        role.tellDemotion();
-        manual.tellResumption();
-        state.data.tellEndOfStart();
+        safety.publishLease();
+        role.publishDemotion();
+        manual.publishResume();
+        state.data.publishEndOfStart();
         int[] lost = state.takeLostSlots();
         if (lost.length > 0) {
             state.out.add(new Output.DropKeys(lost));
@@ -339,10 +338,10 @@ public final class Gossip {
     }
 
     private void saved(long generation) {
-        // The messages that waited for this save are older than the stored epoch, so they leave before it is told.
+        // The messages that waited for this save are older than the stored epoch, so they are sent before it is announced.
         state.out.saved(generation);
         epochs.saved(generation);
-        reception.saved();
+        messageHandler.saved();
     }
 
     private void saveFailed(Input.SaveFailed failed) {
@@ -358,7 +357,7 @@ public final class Gossip {
             node.pingSentMs = node.pingSentMs == 0 ? 0 : state.nowMs;
             node.pongReceivedMs = node.pongReceivedMs == 0 ? 0 : state.nowMs;
         }
-        recall.begin();
+        fileRecovery.begin();
         safety.unresolved().started();
         unconfirmed.started();
         if (loaded == null) {
@@ -370,12 +369,12 @@ public final class Gossip {
             state.data.restartedAlone();
         }
         if (loaded != null && loaded.previousGeneration()) {
-            state.warning("The previous generation of the nodes file may lack a vote: none are given for a while");
-            safety.votes().mayHaveForgotten();
-            mayHaveLostEpoch = state.myself.ownsSlots() && !state.data.recalls();
+            state.warning("The previous generation of the nodes file may lack a vote: granting no votes for a while");
+            safety.votes().markVoteLost();
+            mayHaveLostEpoch = state.myself.ownsSlots() && !state.data.isRecovering();
         }
         if (state.myself.ownsSlots()) {
-            health.doubt();
+            health.requireConfirmation();
         }
         configure(state.settings);
         state.changedDurably();
@@ -383,23 +382,23 @@ public final class Gossip {
     }
 
     /**
-     * Several ticks come in each half of a node timeout. If one is long overdue, this process was stalled: the machine was suspended,
-     * or the process was stopped. This is checked with the first input of any kind, since that may be a message that has waited in a
-     * socket. A new node timeout counts from the moment of its change: it may be shorter than the time since the last tick.
+     * Detects a stall of this process. There are several ticks per half node timeout, so one that is long overdue means that the machine
+     * was suspended or the process stopped. This is checked with the first input of any kind, because that may be a message that was queued
+     * in a socket. A new node timeout counts from its change, because it may be shorter than the time since the last tick.
      */
-    private void noticeAbsence(Input input) {
-        long absenceMs = lastTickMs < 0 ? 0 : state.nowMs - lastTickMs;
-        boolean absent = absenceMs > state.settings.nodeTimeoutMs() / 2;
-        if (absent || input instanceof Input.Tick || input instanceof Input.Reconfigured) {
+    private void detectStall(Input input) {
+        long stallMs = lastTickMs < 0 ? 0 : state.nowMs - lastTickMs;
+        boolean stalled = stallMs > state.settings.nodeTimeoutMs() / 2;
+        if (stalled || input instanceof Input.Tick || input instanceof Input.Reconfigured) {
             lastTickMs = state.nowMs;
         }
-        if (absent) {
-            failures.wasAbsent(absenceMs);
+        if (stalled) {
+            failures.onStall(stallMs);
         }
-        if (absenceMs > state.settings.nodeTimeoutMs() && state.myself.ownsSlots()) {
-            state.warning("This process stood still for longer than the node timeout: its slots may have another owner now");
-            health.doubt();
-            // the input may name the successor, and the node must not take that for a planned failover
+        if (stallMs > state.settings.nodeTimeoutMs() && state.myself.ownsSlots()) {
+            state.warning("This process was stalled for longer than the node timeout: its slots may have another owner now");
+            health.requireConfirmation();
+            // the input may name the successor, and the node must not mistake that for a manual failover
             state.changed();
             publishChanges();
         }
@@ -418,12 +417,12 @@ public final class Gossip {
         membership.tick();
         duplicates.tick();
         links.tick();
-        pinging.tick(second);
-        rollCall.tick();
+        pings.tick(second);
+        voterProbe.tick();
         failures.tick();
-        recall.tick();
+        fileRecovery.tick();
         safety.tick();
-        inSync.tick(pinging.renewsLease());
+        inSync.tick(pings.renewsLease());
         split.tick();
         manual.tick();
         migration.tick();
@@ -431,16 +430,15 @@ public final class Gossip {
         unconfirmed.tick();
         health.update();
         if (mayHaveLostEpoch && !health.confirming()) {
-            // A majority knows our claims now, so a new epoch can not steal anything; the old one may be greater than we
-            // know.
+            // A majority knows this node's claims now, so a new epoch cannot take slots from others. The lost epoch may have been greater.
             mayHaveLostEpoch = false;
             epochs.bump();
         }
         state.out.tick(state.nowMs);
-        calm.ticked();
+        idle.ticked();
         if (second) {
             // times and counts have changed
-            state.changedSoon();
+            state.changedLazyView();
         }
         state.tick();
     }
@@ -448,7 +446,7 @@ public final class Gossip {
     private void received(Input.Received received) {
         Link link = links.link(received.link());
         if (link != null) {
-            reception.received(link, received.message());
+            messageHandler.received(link, received.message());
         }
     }
 
@@ -473,6 +471,6 @@ public final class Gossip {
         } else {
             me.flags.remove(NodeFlag.NOFAILOVER);
         }
-        state.changedSoft();
+        state.changedLazySave();
     }
 }

@@ -35,7 +35,7 @@ final class StoredState {
         this.voters = voters;
     }
 
-    /** Returns the present content of the nodes file. */
+    /** Returns the current content of the nodes file. */
     NodesFile save(@Nullable StoredRecords records) {
         List<NodesFile.Entry> entries = new ArrayList<>();
         for (Node node : state.nodes()) {

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 
-/** Makes the immutable view of the cluster that readers outside of the machine get. */
+/** Builds the immutable view of the cluster for readers outside the state machine. */
 final class Views {
 
     private final ClusterState state;
@@ -26,15 +26,15 @@ final class Views {
     private final HandOver handOver;
 
     /**
-     * The owner of each slot as an index into the list of nodes. Views share this array until {@code placesOf} changes, which
-     * counts the changes of owners.
+     * The owner of each slot as an index into the list of nodes. Views share this array until {@code indexesVersion}, which counts the
+     * changes of owners, is outdated.
      */
-    private short[] places = {};
+    private short[] ownerIndexes = {};
 
-    private long placesOf = -1;
+    private long indexesVersion = -1;
 
     /** The last view of each node. */
-    private final Map<Node, NodeView> shown = new WeakHashMap<>();
+    private final Map<Node, NodeView> cached = new WeakHashMap<>();
 
     Views(ClusterState state, Messages messages, HandOver handOver) {
         this.state = state;
@@ -43,12 +43,12 @@ final class Views {
     }
 
     ClusterView view() {
-        NodeView[] row = new NodeView[state.nodes().size()];
+        NodeView[] nodeViews = new NodeView[state.nodes().size()];
         List<NodeId> witnesses = new ArrayList<>();
-        for (int i = 0; i < row.length; i++) {
+        for (int i = 0; i < nodeViews.length; i++) {
             Node node = state.nodes().get(i);
-            row[i] = view(node);
-            shown.put(node, row[i]);
+            nodeViews[i] = view(node);
+            cached.put(node, nodeViews[i]);
             if (node.witness) {
                 witnesses.add(node.id);
             }
@@ -59,8 +59,8 @@ final class Views {
         state.open.importing.forEach((slot, source) -> importing.put(slot, view(source)));
         return new ClusterView(
                 view(state.myself),
-                List.of(row),
-                new ClusterView.Owners(places(), row),
+                List.of(nodeViews),
+                new ClusterView.Owners(ownerIndexes(), nodeViews),
                 state.myself.slots(),
                 migrating,
                 importing,
@@ -74,18 +74,18 @@ final class Views {
                 witnesses);
     }
 
-    private short[] places() {
-        if (placesOf == state.ownerChanges()) {
-            return places;
+    private short[] ownerIndexes() {
+        if (indexesVersion == state.ownerChanges()) {
+            return ownerIndexes;
         }
-        placesOf = state.ownerChanges();
-        places = new short[Slot.COUNT];
-        Arrays.fill(places, ClusterView.Owners.NO_OWNER);
+        indexesVersion = state.ownerChanges();
+        ownerIndexes = new short[Slot.COUNT];
+        Arrays.fill(ownerIndexes, ClusterView.Owners.NO_OWNER);
         for (int i = 0; i < state.nodes().size(); i++) {
-            short place = (short) i;
-            state.nodes().get(i).slots().forEachRange((first, end) -> Arrays.fill(places, first, end, place));
+            short index = (short) i;
+            state.nodes().get(i).slots().forEachRange((first, end) -> Arrays.fill(ownerIndexes, first, end, index));
         }
-        return places;
+        return ownerIndexes;
     }
 
     private List<LinkView> linkViews() {
@@ -113,7 +113,7 @@ final class Views {
 
     /** Returns the last view of the node if nothing has changed since, otherwise a new one. */
     private NodeView view(Node node) {
-        NodeView before = shown.get(node);
+        NodeView before = cached.get(node);
         NodeId primary = node.primary == null ? null : node.primary.id;
         long configEpoch = node.primary == null ? node.configEpoch() : node.primary.configEpoch();
         boolean linked = node == state.myself || node.openLink() != null;
@@ -121,7 +121,7 @@ final class Views {
                 && before.configEpoch() == configEpoch
                 && before.linked() == linked
                 && before.primary() == primary
-                && shows(before, node)) {
+                && isCurrent(before, node)) {
             return before;
         }
         return new NodeView(
@@ -146,7 +146,7 @@ final class Views {
     }
 
     /** Whether a view still matches the node's own data and the time of its last message. */
-    private static boolean shows(NodeView view, Node node) {
+    private static boolean isCurrent(NodeView view, Node node) {
         return view.pongReceivedMs() == node.pongReceivedMs
                 && view.pingSentMs() == node.pingSentMs
                 && view.offset() == node.offset

@@ -6,49 +6,49 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 
 /**
- * Whether the cluster serves commands here: every slot has an owner that has not failed (if full coverage is required),
- * and a majority of the voters is reachable.
+ * The cluster state of this node. It is ok if every slot has an owner that has not failed (if full coverage is required), and a majority of
+ * the voters is reachable.
  *
- * <p>A primary whose claims may be out of date must not serve, even if everything looks healthy. It may have been replaced
- * while it was down, cut off or paused. It would then accept writes that are lost a moment later. Redis lets such a primary
- * wait for a fixed time (2 s after a start, 0.5 to 5 s after a partition), which may be too short for the news to arrive. Here
- * it waits for two events. First, a majority of the voters has answered a ping that was sent after the doubt arose, so they
- * have seen the claims. Then the time passes that they may need to object, since Redis sends objections on another connection
- * than answers. A new cluster has nothing to doubt and does not wait at all.
+ * <p>A primary whose claims may be outdated must not serve, even if everything looks healthy. It may have been replaced while it was down,
+ * partitioned or paused, and would accept writes that are lost a moment later. Redis makes such a primary wait for a fixed time (2 s after
+ * a start, 0.5 to 5 s after a partition), which may be too short for the update to arrive. Here it waits for two events. First, a majority
+ * of the voters replies to a ping that was sent after the claims became uncertain, so they have seen the claims. Then it waits for their
+ * objections, because Redis sends an UPDATE on a different connection than the pong. A new cluster has no uncertain claims, and does not
+ * wait.
  */
 public final class ClusterHealth {
 
-    /** Time for objections to arrive: Redis reconnects within 100 ms, and objects at the first heartbeat. */
+    /** The time for objections to arrive: Redis reconnects within 100 ms, and sends an UPDATE after the first heartbeat. */
     private static final long OBJECTIONS_MS = 500;
 
     private final ClusterState state;
-    private long doubtSinceMs = -1;
-    private long answeredSinceMs = -1;
+    private long unconfirmedSinceMs = -1;
+    private long majoritySinceMs = -1;
 
     public ClusterHealth(ClusterState state) {
         this.state = state;
     }
 
-    /** The claims of this node may be out of date from now on. */
-    public void doubt() {
-        doubtSinceMs = state.nowMs;
-        answeredSinceMs = -1;
+    /** Marks the claims of this node as possibly outdated. */
+    public void requireConfirmation() {
+        unconfirmedSinceMs = state.nowMs;
+        majoritySinceMs = -1;
     }
 
-    /** Whether this node still waits for other primaries to confirm its claims. */
+    /** Whether this node still waits for the voters to confirm its claims. */
     public boolean confirming() {
-        return doubtSinceMs >= 0;
+        return unconfirmedSinceMs >= 0;
     }
 
-    /** To be called whenever something has changed, and with every tick. */
+    /** Called after every change, and with every tick. */
     public void update() {
         String minority = minority();
         if (!minority.isEmpty() && state.myself.ownsSlots()) {
-            doubt();
+            requireConfirmation();
         } else if (confirming()) {
             confirm();
         }
-        String reason = state.ownerCount() == 0 ? "no slot has an owner" : minority.isEmpty() ? ownDoubt() : minority;
+        String reason = state.ownerCount() == 0 ? "no slot has an owner" : minority.isEmpty() ? ownDownReason() : minority;
         if (reason.isEmpty() && state.settings.requireFullCoverage()) {
             reason = uncovered();
         }
@@ -66,7 +66,7 @@ public final class ClusterHealth {
         }
     }
 
-    /** How few voters can be reached; empty if they are a majority. */
+    /** Describes how few voters are reachable; empty if they are a majority. */
     private String minority() {
         for (Electorate<Node> each : state.voters.electorates()) {
             int reachable = each.count(node -> !node.isFailing());
@@ -77,8 +77,8 @@ public final class ClusterHealth {
         return "";
     }
 
-    /** Why this node must not serve its slots yet, or empty. */
-    private String ownDoubt() {
+    /** Why this node must not serve its slots yet; empty if it may. */
+    private String ownDownReason() {
         if (state.data.isBehind()) {
             return "this master has started again, and a replica may have more data";
         }
@@ -88,17 +88,17 @@ public final class ClusterHealth {
 
     private void confirm() {
         if (!state.myself.ownsSlots()) {
-            doubtSinceMs = -1;
-        } else if (state.voters.isMajority(node -> node == state.myself || node.answeredPingSentMs >= doubtSinceMs)) {
-            answeredSinceMs = answeredSinceMs < 0 ? state.nowMs : answeredSinceMs;
-            // named voters run Granary, which objects before it answers
-            if (state.ownerCount() == 1 || state.voters.list().isNamed() || state.nowMs - answeredSinceMs >= OBJECTIONS_MS) {
-                doubtSinceMs = -1;
+            unconfirmedSinceMs = -1;
+        } else if (state.voters.isMajority(node -> node == state.myself || node.answeredPingSentMs >= unconfirmedSinceMs)) {
+            majoritySinceMs = majoritySinceMs < 0 ? state.nowMs : majoritySinceMs;
+            // named voters run Granary, which sends its UPDATE before its pong
+            if (state.ownerCount() == 1 || state.voters.list().isNamed() || state.nowMs - majoritySinceMs >= OBJECTIONS_MS) {
+                unconfirmedSinceMs = -1;
             }
         }
     }
 
-    /** Why not every slot is served, or empty. */
+    /** Why not every slot is served; empty if all are. */
     private String uncovered() {
         if (!state.allOwned()) {
             return "not every slot has an owner";

@@ -19,33 +19,28 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which nodes have failed. One node alone only suspects another (PFAIL): a node timeout has passed since it sent a ping,
- * and no byte came from the node meanwhile, on any link. If a connection broke and the node's host says that no process
- * listens on the port any more, the suspicion begins as soon as this node's pledge to it has ended. Suspicions travel in
- * gossip, and at once to the nodes that can act on them. When a majority of the voters
- * suspects the same node within two timeouts, it has failed (FAIL). The node that notices it first tells all others.
+ * The failure detector. A single node only suspects another (PFAIL), when a node timeout has passed since its ping without any data from
+ * that node on any link. If a connection broke and the node's host refuses new ones, the suspicion starts as soon as this node's pledge to
+ * it has expired. Failure reports spread by gossip, and are sent at once to the nodes that can act on them. When a majority of the voters
+ * reports the same node within two node timeouts, it has failed (FAIL). The first node to see that majority broadcasts it.
  *
- * <p>The agreement is weak, because the majority is collected over some time. That is enough: a FAIL only permits an
- * election, which needs the votes of a majority in one epoch. A FAIL without an election is taken back when the node
- * answers again.
+ * <p>This agreement is weak, because the reports are collected over time. That is sufficient: a FAIL only permits an election, which needs
+ * the votes of a majority in one epoch. Without an election, the FAIL is cleared when the node replies again.
  */
 public final class FailureDetector {
 
-    /**
-     * A failure report is valid for this many node timeouts. A failed primary that answers again must wait equally long before
-     * its FAIL is removed.
-     */
-    private static final int VALIDITY = 2;
+    /** A failure report is valid for this many node timeouts. A failed primary that replies again keeps its FAIL for the same time. */
+    private static final int REPORT_VALIDITY_TIMEOUTS = 2;
 
-    private static final long EARLY_PATIENCE_MS = 4000;
+    private static final long EARLY_FAIL_UNDO_MS = 4000;
 
-    private static final long ASK_MS = 200;
+    private static final long PING_INTERVAL_MS = 200;
 
     /** How far the clock of another node may be ahead of ours. */
     private static final long CLOCK_TOLERANCE_MS = 500;
 
-    /** The number of voters that are told about a new suspicion at once. */
-    private static final int LISTENERS = 8;
+    /** The number of voters to which a new failure report is sent at once. */
+    private static final int REPORT_FANOUT = 8;
 
     /** An arbitrary odd number that scatters hash codes. */
     private static final int SCATTER = 0x9E3779B1;
@@ -58,7 +53,7 @@ public final class FailureDetector {
     private final Map<Node, Long> refusing = new LinkedHashMap<>();
 
     private final Set<Node> unreported = new LinkedHashSet<>();
-    private long deafUntilMs;
+    private long ignoreReportsUntilMs;
 
     public FailureDetector(ClusterState state, Messages messages, Pledges pledges) {
         this.state = state;
@@ -67,14 +62,14 @@ public final class FailureDetector {
     }
 
     /**
-     * This process was stalled for this time. The other nodes were not silent, so the time does not count against them. Failure
-     * reports that arrived meanwhile still wait in the sockets and would look new, so they are ignored.
+     * Called after this process was stalled for the given time. The other nodes were not silent, so that time does not count against them.
+     * Failure reports that were queued in the sockets meanwhile would look new, so they are ignored.
      */
-    public void wasAbsent(long absenceMs) {
-        deafUntilMs = state.nowMs + state.settings.nodeTimeoutMs() / 2;
+    public void onStall(long stallMs) {
+        ignoreReportsUntilMs = state.nowMs + state.settings.nodeTimeoutMs() / 2;
         refusing.clear();
         for (Node node : state.nodes()) {
-            node.pingSentMs = node.pingSentMs == 0 ? 0 : node.pingSentMs + absenceMs;
+            node.pingSentMs = node.pingSentMs == 0 ? 0 : node.pingSentMs + stallMs;
             node.failureReports.clear();
         }
     }
@@ -86,7 +81,8 @@ public final class FailureDetector {
             }
             long silenceMs = Math.min(state.nowMs - node.pingSentMs, state.nowMs - node.dataReceivedMs);
             if (silenceMs > state.settings.nodeTimeoutMs()) {
-                // A primary that had no replica to wait for may have served since. If it still counted as back, none would replace it.
+                // A primary that had no replica to wait for may have served since. If it still counted as behind, no replica would replace
+                // it.
                 node.behind = node.behind && hasReplicaWithMore(node);
                 if (!node.isFailing()) {
                     suspect(node);
@@ -95,7 +91,7 @@ public final class FailureDetector {
         }
     }
 
-    /** The list of voters has another version, in which a suspicion may find a majority. */
+    /** Handles a new version of the voter list, in which a suspicion may now have a majority. */
     public void votersChanged() {
         state.nodes().stream().filter(node -> node.is(NodeFlag.PFAIL)).forEach(this::suspect);
     }
@@ -103,18 +99,18 @@ public final class FailureDetector {
     private void suspect(Node node) {
         node.flags.add(NodeFlag.PFAIL);
         state.out.log(Output.Level.DEBUG, "*** NODE " + node + " possibly failing");
-        state.changedSoft();
+        state.changedLazySave();
         unreported.add(node);
         failIfAgreed(node);
     }
 
     /**
-     * A node that was connected before no longer listens at its address: its host has refused the connection, or another node
-     * has answered. A primary that no replica can replace keeps the whole node timeout to come back: one without a replica, and one of two
-     * voters, because the other one is no majority. The other one would only stop to serve its own slots earlier.
+     * Handles a previously connected node that no longer listens at its address: its host has refused the connection, or a different node
+     * has replied. A primary that cannot be replaced gets the whole node timeout to come back. That applies to a primary without a replica,
+     * and to one of two voters: the other one is no majority, and would only stop serving its own slots earlier.
      */
     public void refused(Node node) {
-        if (node.isFailing() || state.nowMs < deafUntilMs || (node.ownsSlots() && !hasReplica(node))
+        if (node.isFailing() || state.nowMs < ignoreReportsUntilMs || (node.ownsSlots() && !hasReplica(node))
                 || (state.voters.includes(node) && !state.voters.isMajority(other -> other != node))) {
             return;
         }
@@ -122,11 +118,10 @@ public final class FailureDetector {
     }
 
     /**
-     * A node has sent a message that is newer than all before. If it is a primary that has lost data and a replica has more
-     * or may stand in, this node treats it as failing. If a healthy node is still marked as PFAIL or FAIL, this node pings it, since
-     * only the answer to a ping removes the mark.
+     * Handles the newest message of a node. A primary that has lost data is treated as failing if a replica has more. A healthy node that
+     * is still marked as PFAIL or FAIL is pinged, because only a pong clears the flag.
      */
-    public void heard(Node node) {
+    public void onMessage(Node node) {
         if (node.behind) {
             if (node.ownsSlots() && hasReplicaWithMore(node)) {
                 if (node.isFailing()) {
@@ -135,8 +130,8 @@ public final class FailureDetector {
                     suspect(node);
                 }
             }
-        } else if (node.isFailing() && node.link != null && node.link.up && state.nowMs - node.askedMs > ASK_MS) {
-            messages.inquire(node.link);
+        } else if (node.isFailing() && node.link != null && node.link.up && state.nowMs - node.lastPingMs > PING_INTERVAL_MS) {
+            messages.probe(node.link);
         }
     }
 
@@ -149,12 +144,12 @@ public final class FailureDetector {
                 .anyMatch(node -> node.primary == primary && !node.isFailing() && state.records.hasMore(node, primary));
     }
 
-    /** To be called after every input: suspects nodes that have refused connections, and reports what has changed. */
+    /** Suspects the nodes that have refused connections, and sends new failure reports. Called after every input. */
     public void step() {
         if (!refusing.isEmpty()) {
             refusing.entrySet().removeIf(each -> each.getKey().isFailing() || isBack(each.getKey(), each.getValue()));
             for (Node node : refusing.keySet().toArray(Node[]::new)) {
-                if (!pledges.bind(node)) {
+                if (!pledges.isBoundTo(node)) {
                     refusing.remove(node);
                     suspect(node);
                 }
@@ -173,23 +168,23 @@ public final class FailureDetector {
     }
 
     /**
-     * Tells new suspicions to the nodes that can act on them: the replicas of the suspect, and some voters. All senders
-     * choose the same voters, so that one of them soon has the reports of a majority. If all nodes told all others, a large
-     * cluster would be flooded. Each listener gets one message with the suspects that concern it.
+     * Sends new failure reports to the nodes that can act on them: the replicas of the suspect, and some voters. All senders choose the
+     * same voters, so that one of them soon has the reports of a majority. A broadcast by every node would flood a large cluster. Each
+     * recipient gets one message with the suspects that concern it.
      */
     private void report() {
         unreported.removeIf(node -> !node.isFailing() || state.node(node.id) != node);
         if (state.voters.includes(state.myself)) {
             Map<Link, List<Node>> reports = new LinkedHashMap<>();
-            unreported.stream().limit(GossipSection.ENTRIES_LIMIT).forEach(suspect ->
-                    listeners(suspect).forEach(link -> reports.computeIfAbsent(link, _ -> new ArrayList<>()).add(suspect)));
+            unreported.stream().limit(GossipSection.MAX_ENTRIES).forEach(suspect ->
+                    recipients(suspect).forEach(link -> reports.computeIfAbsent(link, _ -> new ArrayList<>()).add(suspect)));
             reports.forEach(messages::report);
         }
         unreported.clear();
     }
 
-    private List<Link> listeners(Node suspect) {
-        List<Link> listeners = new ArrayList<>();
+    private List<Link> recipients(Node suspect) {
+        List<Link> recipients = new ArrayList<>();
         List<Link> voters = new ArrayList<>();
         for (Node node : state.nodes()) {
             Link link = node.openLink();
@@ -197,24 +192,24 @@ public final class FailureDetector {
                 continue;
             }
             if (node.primary == suspect) {
-                listeners.add(link);
+                recipients.add(link);
             } else if (state.voters.includes(node)) {
                 voters.add(link);
             }
         }
         int salt = suspect.id.hashCode();
         voters.sort(Comparator.comparingInt(link -> (link.peer().id.hashCode() ^ salt) * SCATTER));
-        listeners.addAll(voters.subList(0, Math.min(voters.size(), LISTENERS)));
-        return listeners;
+        recipients.addAll(voters.subList(0, Math.min(voters.size(), REPORT_FANOUT)));
+        return recipients;
     }
 
-    /** A node has answered a ping. This ends a PFAIL, and in some cases a FAIL. */
-    public void answered(Node node) {
+    /** Handles a pong, which clears a PFAIL, and in some cases a FAIL. */
+    public void onPong(Node node) {
         if (node.behind) {
             return;
         }
         if (node.flags.remove(NodeFlag.PFAIL)) {
-            state.changedSoft();
+            state.changedLazySave();
         } else if (node.is(NodeFlag.FAIL)) {
             clearIfPossible(node);
         }
@@ -223,36 +218,36 @@ public final class FailureDetector {
     private void clearIfPossible(Node node) {
         if (node.isReplica() || node.slotCount() == 0) {
             clear(node, (node.isReplica() ? "replica" : "master without slots") + " is reachable again.");
-        } else if (node.waited) {
+        } else if (node.resumedServing) {
             clear(node, "serves its slots again, since no replica has more data.");
-        } else if (state.nowMs - node.failedMs > patienceMs(node)) {
+        } else if (state.nowMs - node.failedMs > failUndoMs(node)) {
             clear(node, "is reachable again and nobody is serving its slots after some time.");
         }
     }
 
     /**
-     * How long a failed primary that answers again keeps its FAIL, so that a replica can replace it. If it was marked as failed
-     * before a node timeout had passed, the time is shorter.
+     * How long a failed primary that replies again keeps its FAIL, so that a replica can replace it. The time is shorter if it was marked
+     * as failed before a node timeout had passed.
      */
-    private long patienceMs(Node node) {
+    private long failUndoMs(Node node) {
         long timeoutMs = state.settings.nodeTimeoutMs();
         boolean early = node.failedMs - node.dataReceivedMs < timeoutMs;
-        return early ? Math.min(timeoutMs * VALIDITY, EARLY_PATIENCE_MS) : timeoutMs * VALIDITY;
+        return early ? Math.min(timeoutMs * REPORT_VALIDITY_TIMEOUTS, EARLY_FAIL_UNDO_MS) : timeoutMs * REPORT_VALIDITY_TIMEOUTS;
     }
 
-    private void clear(Node node, String why) {
-        state.notice("Clear FAIL state for node " + node + ": " + why);
+    private void clear(Node node, String reason) {
+        state.notice("Clear FAIL state for node " + node + ": " + reason);
         node.flags.remove(NodeFlag.FAIL);
-        state.changedSoft();
+        state.changedLazySave();
     }
 
-    /** A node has reported in its gossip whether another node fails. Only reports of voters count. */
+    /** Handles a gossip entry, which says whether its sender regards a node as failing. Only the reports of voters count. */
     public void reported(Node node, Node reporter, GossipEntry entry) {
-        // Gossip omits a failed node without an address. So a reporter that has missed the FAIL would never collect a majority.
+        // Gossip omits a failed node without an address, so a reporter that has missed the FAIL would never collect a majority.
         if (entry.is(NodeFlag.PFAIL) && node.is(NodeFlag.FAIL) && node.is(NodeFlag.NOADDR)) {
-            messages.tellFail(reporter, node);
+            messages.sendFail(reporter, node);
         }
-        if (!state.voters.includes(reporter) || state.nowMs < deafUntilMs) {
+        if (!state.voters.includes(reporter) || state.nowMs < ignoreReportsUntilMs) {
             return;
         }
         if (entry.is(NodeFlag.FAIL) || entry.is(NodeFlag.PFAIL)) {
@@ -267,18 +262,18 @@ public final class FailureDetector {
 
     /** The number of other voters that have recently reported the node as failing. */
     public int reports(Node node) {
-        long oldestMs = state.nowMs - state.settings.nodeTimeoutMs() * VALIDITY;
+        long oldestMs = state.nowMs - state.settings.nodeTimeoutMs() * REPORT_VALIDITY_TIMEOUTS;
         node.failureReports.entrySet().removeIf(report -> report.getValue() < oldestMs || !state.voters.includes(report.getKey()));
         return node.failureReports.size();
     }
 
     /**
-     * Marks a suspected node as FAIL if a majority agrees. A primary that says that it has lost data counts as a reporter
-     * against itself, since a small cluster may have no other voter. That report expires like any other.
+     * Marks a suspected node as FAIL if a majority agrees. A primary that reports that it has lost data counts as a reporter against
+     * itself, because a small cluster may have no other voter. That report expires like any other.
      */
     private void failIfAgreed(Node node) {
         boolean reportsItself = node.behind && node.ownsSlots()
-                && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * VALIDITY;
+                && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * REPORT_VALIDITY_TIMEOUTS;
         // This runs for each report, so the reports are checked one by one only if they may be enough with this node and the suspect.
         int needed = state.voters.quorum() - 2;
         if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed || !state.voters.isMajority(
@@ -294,12 +289,12 @@ public final class FailureDetector {
         node.flags.remove(NodeFlag.PFAIL);
         node.flags.add(NodeFlag.FAIL);
         node.failedMs = state.nowMs;
-        node.waited = false;
-        state.changedSoft();
+        node.resumedServing = false;
+        state.changedLazySave();
     }
 
-    /** Another member has sent a FAIL message: it has seen that a majority agrees. */
-    public void told(BusMessage.Fail message, Node sender) {
+    /** Handles a FAIL message, whose sender has seen that a majority agrees. */
+    public void onFail(BusMessage.Fail message, Node sender) {
         Node node = state.node(message.node());
         if (node != null && node != state.myself && !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.HANDSHAKE)) {
             state.notice("FAIL message received from " + sender + " about " + node);
@@ -308,11 +303,10 @@ public final class FailureDetector {
     }
 
     /**
-     * Another node has had a pong from a node. If this node has no open ping to that node and no failure reports about it, the
-     * other's time of the pong counts here, which saves a ping. The time comes from another clock. So a time in the future is
-     * not believed, and one in the past changes nothing.
+     * Adopts the time of a pong that another node has received, if this node has no pending ping to that node and no failure reports about
+     * it. This saves a ping. The time comes from another clock, so a time in the future is ignored, and an older one changes nothing.
      */
-    public void heardOf(Node node, GossipEntry entry) {
+    public void onGossip(Node node, GossipEntry entry) {
         long pongMs = entry.pongReceivedS() * 1000;
         boolean alive = !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL);
         boolean later = pongMs > node.pongReceivedMs && pongMs <= state.nowMs + CLOCK_TOLERANCE_MS;

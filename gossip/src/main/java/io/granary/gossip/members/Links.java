@@ -14,37 +14,36 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of the bus: one that this node makes to every other, and those that others make. Pings go out on our
- * own links and their pongs come back on them.
+ * The connections of the cluster bus: an outbound link to every other node, and their inbound links. A node sends its pings on its outbound
+ * links, and receives the pongs on them.
  *
- * <p>A connection that fails is tried again after a delay that doubles, and only so many are begun in one tick: when a
- * switch comes back, hundreds of nodes must not dial each other in the same moment. A sign of life from the peer ends the
- * delay.
+ * <p>A failed connection is retried with exponential backoff, and the number of attempts per tick is limited, so that hundreds of nodes do
+ * not reconnect at the same moment when a switch comes back. Any message from the peer resets the backoff.
  *
- * <p>The host of an overloaded or stopped process still accepts connections. Each one that is given up remains in its queue, and is work
- * that the process has to do before it can answer. So until the peer answers, each new connection is kept twice as long as the one before.
- * If the peer connects meanwhile, it runs again, and the older connection may be broken. It is then replaced early, but never twice in a
- * row: two overloaded nodes would otherwise answer each connection of the other with a new one.
+ * <p>The host of an overloaded or stopped process still accepts connections. Each abandoned one stays in its accept queue, as work that the
+ * process must do before it can reply. Until the peer replies, each new connection is therefore kept twice as long as the previous one. If
+ * the peer connects meanwhile, it is running again, and the older connection may be broken. That connection is then replaced early, but
+ * never twice in a row: two overloaded nodes would otherwise respond to each other's connections with new ones forever.
  */
 public final class Links {
 
-    private static final long FIRST_DELAY_MS = 100;
-    private static final long LONGEST_DELAY_MS = 1600;
-    private static final int CONNECTS_IN_A_TICK = 64;
+    private static final long INITIAL_BACKOFF_MS = 100;
+    private static final long MAX_BACKOFF_MS = 1600;
+    private static final int MAX_CONNECTS_PER_TICK = 64;
 
     /** A broken connection is replaced at once if it has lasted for this time, otherwise with the next tick. */
-    private static final long STEADY_MS = 500;
+    private static final long STABLE_MS = 500;
 
     /** A peer that connects must identify itself within this time, or within a node timeout if that is longer. */
-    private static final long STRANGER_MS = 15000;
+    private static final long IDENTIFY_TIMEOUT_MS = 15000;
 
-    /** An unanswered connection is kept for at most this many node timeouts. Then it may be broken, and not the peer. */
-    private static final int UNANSWERED_TIMEOUTS_MOST = 16;
+    /** An unanswered connection is kept for at most this many node timeouts, because the fault may be in the connection. */
+    private static final int MAX_UNANSWERED_TIMEOUTS = 16;
 
     /**
-     * When this node tries again to connect to a node.
+     * The backoff before the next connection attempt to a node.
      *
-     * @param afterMs not before this time
+     * @param afterMs the earliest time of the attempt
      * @param delayMs the delay since the last failure; it doubles with the next one
      */
     private record Retry(long afterMs, long delayMs) {
@@ -52,23 +51,23 @@ public final class Links {
         static final Retry AT_ONCE = new Retry(0, 0);
 
         Retry next(long nowMs) {
-            long nextMs = Math.clamp(delayMs * 2, FIRST_DELAY_MS, LONGEST_DELAY_MS);
+            long nextMs = Math.clamp(delayMs * 2, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
             return new Retry(nowMs + nextMs, nextMs);
         }
     }
 
     /**
-     * How long the link to a node is kept without an answer.
+     * How long the link to a node is kept without a reply.
      *
      * @param timeouts the number of node timeouts
-     * @param replacedEarly whether the link before it was closed before its time
+     * @param replacedEarly whether the previous link was closed before its timeout
      */
     private record Unanswered(int timeouts, boolean replacedEarly) {
 
         static final Unanswered FIRST = new Unanswered(1, false);
 
         Unanswered next(boolean early) {
-            return new Unanswered(Math.min(2 * timeouts, UNANSWERED_TIMEOUTS_MOST), early);
+            return new Unanswered(Math.min(2 * timeouts, MAX_UNANSWERED_TIMEOUTS), early);
         }
     }
 
@@ -77,10 +76,10 @@ public final class Links {
     private final Map<Long, Link> links = new HashMap<>();
     private final Map<Node, Retry> retries = new WeakHashMap<>();
     private final Map<Node, Unanswered> unanswered = new WeakHashMap<>();
-    private final Set<Link> strangers = new LinkedHashSet<>();
+    private final Set<Link> unidentified = new LinkedHashSet<>();
     private long lastNumber;
     private long lastOrder;
-    private int connectsLeft = CONNECTS_IN_A_TICK;
+    private int connectsLeft = MAX_CONNECTS_PER_TICK;
     private int cursor;
 
     public Links(ClusterState state, Messages messages) {
@@ -88,21 +87,21 @@ public final class Links {
         this.messages = messages;
     }
 
-    /** The link of that number, null when it is gone. */
+    /** The link with this number; null if it is closed. */
     public @Nullable Link link(long number) {
         return links.get(number);
     }
 
     public void tick() {
-        connectsLeft = CONNECTS_IN_A_TICK;
+        connectsLeft = MAX_CONNECTS_PER_TICK;
         int count = state.nodes().size();
         for (int i = 0; i < count && connectsLeft > 0; i++) {
             cursor = (cursor + 1) % count;
             connect(state.nodes().get(cursor));
         }
-        long patienceMs = Math.max(STRANGER_MS, state.settings.nodeTimeoutMs());
-        for (Link link : strangers.toArray(Link[]::new)) {
-            if (state.nowMs - link.createdMs > patienceMs) {
+        long timeoutMs = Math.max(IDENTIFY_TIMEOUT_MS, state.settings.nodeTimeoutMs());
+        for (Link link : unidentified.toArray(Link[]::new)) {
+            if (state.nowMs - link.createdMs > timeoutMs) {
                 close(link);
             }
         }
@@ -125,7 +124,7 @@ public final class Links {
         link.node = node;
         node.link = link;
         links.put(lastNumber, link);
-        // A connection that never opens is silence, too. Its own timeout may be longer than the node timeout.
+        // A connection that never opens counts as silence, too. The connect timeout may be longer than the node timeout.
         if (node.pingSentMs == 0) {
             node.pingSentMs = state.nowMs;
         }
@@ -143,10 +142,9 @@ public final class Links {
         Node node = link.peer();
         node.refuses = false;
         retries.remove(node);
-        state.changedSoon();
-        // The ping is sent at once, because silence proves nothing before a ping is open. If a ping was open when the last link
-        // broke, the silence is still measured from that one. Otherwise a node whose links break again and again would never be
-        // suspected.
+        state.changedLazyView();
+        // The ping is sent at once, because silence proves nothing without a pending ping. If a ping was pending when the last link broke,
+        // the silence is still measured from that one. Otherwise a node whose links keep breaking would never be suspected.
         long openSinceMs = node.pingSentMs;
         if (node.meet) {
             meet(node, link);
@@ -157,7 +155,7 @@ public final class Links {
         node.pingSentMs = openSinceMs == 0 ? state.nowMs : openSinceMs;
     }
 
-    /** Asks a node to add this one to its table. Its next answers show whether it has done so. */
+    /** Sends a MEET. The next replies of the node show whether it has added this one to its table. */
     void meet(Node node, Link link) {
         messages.meet(link);
         node.meeting = true;
@@ -165,9 +163,8 @@ public final class Links {
     }
 
     /**
-     * A connection is gone, or was not made. If it was established before, it is tried again at once, which shows whether
-     * the peer lives. Returns the node if its host has said that no process listens on the port, the node had been
-     * connected before, and it has no connection to this node either. Otherwise returns null.
+     * Handles a closed or failed connection. An established one is retried at once, which shows whether the peer is alive. Returns the node
+     * if its host has refused the connection, it had been connected before, and it has no inbound link either. Otherwise returns null.
      */
     public @Nullable Node down(long number, boolean refused) {
         Link link = links.remove(number);
@@ -180,14 +177,14 @@ public final class Links {
             return null;
         }
         node.refuses = refused && !link.up;
-        if (link.up && state.nowMs - link.createdMs > STEADY_MS) {
+        if (link.up && state.nowMs - link.createdMs > STABLE_MS) {
             connect(node);
         }
-        return refused && !link.up && isGone(node) ? node : null;
+        return refused && !link.up && isDisconnected(node) ? node : null;
     }
 
-    /** Whether this node has heard a node before, but that node has no connection to it any more. */
-    public boolean isGone(Node node) {
+    /** Whether a node has sent messages before, but no longer has a connection to this node. */
+    public boolean isDisconnected(Node node) {
         return node.inbound == null && node.dataReceivedMs > 0;
     }
 
@@ -196,13 +193,12 @@ public final class Links {
         link.up = true;
         link.order = ++lastOrder;
         links.put(number, link);
-        strangers.add(link);
+        unidentified.add(link);
     }
 
     /**
-     * The peer of an inbound link has said who it is. The newest connection of a peer counts; an older one is a leftover.
-     * Returns false if this link is the leftover, and was closed: a process that has many connections to catch up with reads them in any
-     * order.
+     * Assigns an inbound link to the peer that has identified itself. Only the newest connection of a peer is kept. Returns false if this
+     * link is an older one, and was closed: a process with a backlog of connections reads them in any order.
      */
     public boolean identify(Link link, Node node) {
         if (link.node == node) {
@@ -220,28 +216,28 @@ public final class Links {
         }
         node.inbound = link;
         link.node = node;
-        strangers.remove(link);
-        state.changedSoon();
-        Link own = node.openLink();
-        if (own != null && node.pingSentMs == 0 && link.createdMs - own.createdMs > STEADY_MS) {
-            // The peer may have lost its power. Then its host resets the own link only when data arrives, which is lost.
-            messages.ping(own);
+        unidentified.remove(link);
+        state.changedLazyView();
+        Link outbound = node.openLink();
+        if (outbound != null && node.pingSentMs == 0 && link.createdMs - outbound.createdMs > STABLE_MS) {
+            // The peer may have lost power. Its host then resets the outbound link only when data arrives, and that data is lost.
+            messages.ping(outbound);
         }
         return true;
     }
 
-    public void signOfLife(Node node) {
+    public void resetBackoff(Node node) {
         retries.remove(node);
     }
 
-    /** A node has answered a ping on this node's link to it. */
-    public void answered(Node node) {
+    /** Handles a pong on the outbound link to a node. */
+    public void onPong(Node node) {
         unanswered.remove(node);
     }
 
     /**
-     * Closes a link on which a ping is overdue, so that the next tick makes a new one. If earlier links had no answer either, the ping is
-     * repeated for a while instead: it may have been lost, and a host that has restarted resets the connection only when data arrives.
+     * Closes a link on which a ping is overdue, so that the next tick opens a new one. If earlier links got no reply either, the ping is
+     * repeated for a while instead: it may have been lost, and a rebooted host resets the connection only when data arrives.
      */
     void replace(Link link) {
         Node node = link.peer();
@@ -254,8 +250,8 @@ public final class Links {
         } else if (expired || (peerIsBack && !kept.replacedEarly)) {
             unanswered.put(node, kept.next(!expired));
             close(link);
-        } else if (state.nowMs - node.askedMs > timeoutMs) {
-            messages.inquire(link, false);
+        } else if (state.nowMs - node.lastPingMs > timeoutMs) {
+            messages.probe(link, false);
         }
     }
 
@@ -277,7 +273,7 @@ public final class Links {
         }
     }
 
-    /** Closes all connections that other nodes have made. They will connect again. */
+    /** Closes all inbound connections. The peers will reconnect. */
     public void closeInbound() {
         for (Link link : links.values().toArray(Link[]::new)) {
             if (link.inbound) {
@@ -287,17 +283,17 @@ public final class Links {
     }
 
     private void detach(Link link) {
-        strangers.remove(link);
+        unidentified.remove(link);
         Node node = link.node;
         if (node == null) {
             return;
         }
-        state.changedSoon();
+        state.changedLazyView();
         if (node.inbound == link) {
             node.inbound = null;
         } else if (node.link == link) {
             node.link = null;
-            // From now on no pong can come: the silence is measured from here.
+            // No pong can arrive any more, so the silence is measured from now.
             if (node.pingSentMs == 0) {
                 node.pingSentMs = state.nowMs;
             }

@@ -17,38 +17,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members of the cluster and their addresses. This class adds, moves and removes nodes.
  *
- * <p>A node joins in one of two ways only. An operator adds it with CLUSTER MEET: the node is then in the handshake state under
- * a random ID, until its first answer contains its own ID. Or a node that is already a member tells of it. Other nodes get
- * an answer and are otherwise ignored, since addresses are reused and a stranger may belong to another cluster.
+ * <p>A node joins in one of two ways. Either an operator adds it with CLUSTER MEET, and it stays in the handshake state under a random ID
+ * until its first reply contains its own ID. Or a member gossips about it. Other nodes get a reply and are otherwise ignored, because
+ * addresses are reused and an unknown node may belong to another cluster.
  *
- * <p>The two nodes of a CLUSTER MEET complete their handshakes one after the other. If the second one fails because a machine stalls,
- * only one node knows the other, and the cluster would ignore that node for ever. So a node repeats its MEET until the other node has
- * stored it, and answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
+ * <p>The two nodes of a CLUSTER MEET complete their handshakes one after the other. If the second handshake fails because a machine stalls,
+ * only one node knows the other, and the cluster would ignore that node forever. A node therefore repeats its MEET until the other node has
+ * stored it, and has replied to it as to a member. It never repeats the MEET after that, so a node that was removed with CLUSTER FORGET
+ * does not rejoin.
  *
- * <p>A cluster with {@code cluster-promise} admits no node of Redis or Valkey. Such a node would acknowledge writes without a
- * quorum as soon as it had slots. A cluster with named voters admits only nodes that count them.
+ * <p>A cluster with {@code cluster-promise} admits no Redis or Valkey node, which would acknowledge writes without a quorum as soon as it
+ * had slots. A cluster with named voters admits only nodes that support them.
  */
 public final class Membership {
 
-    /** The greatest number of nodes. A larger table can only come from a faulty peer that invents nodes. */
-    private static final int NODES_LIMIT = 4096;
+    /** The maximum number of nodes. A larger table can only come from a faulty peer that invents nodes. */
+    private static final int MAX_NODES = 4096;
 
-    private static final int HANDSHAKES_LIMIT = 1024;
-    private static final long HANDSHAKE_LEAST_MS = 1000;
+    private static final int MAX_HANDSHAKES = 1024;
+    private static final long MIN_HANDSHAKE_TIMEOUT_MS = 1000;
 
     private final ClusterState state;
     private final Links links;
     private final Blacklist blacklist;
-    private final Pinging pinging;
+    private final PingScheduler pings;
 
-    public Membership(ClusterState state, Links links, Blacklist blacklist, Pinging pinging) {
+    public Membership(ClusterState state, Links links, Blacklist blacklist, PingScheduler pings) {
         this.state = state;
         this.links = links;
         this.blacklist = blacklist;
-        this.pinging = pinging;
+        this.pings = pings;
     }
 
-    /** Begins to meet the node at an IP address, but no other than the expected one. Returns false if a port is out of range. */
+    /**
+     * Starts a handshake with the node at an address, which must have the expected ID if one is given. Returns false if a port is out of
+     * range.
+     */
     public boolean meet(String ip, long port, long busPort, @Nullable NodeId expected) {
         if (port <= 0 || port > 65535 || busPort <= 0 || busPort > 65535) {
             return false;
@@ -58,11 +62,8 @@ public final class Membership {
         return true;
     }
 
-    /**
-     * An unknown node has sent a MEET. This node begins a handshake with it, at the address that it announces, or else at the
-     * one from which it has connected.
-     */
-    public void metBy(BusMessage.Heartbeat meet, Link link) {
+    /** Handles a MEET from an unknown node: starts a handshake with its announced address, or else with its source address. */
+    public void onMeet(BusMessage.Heartbeat meet, Link link) {
         BusHeader header = meet.header();
         String ip = header.ip().isEmpty() ? link.peerIp : header.ip();
         if (!admits(meet)) {
@@ -73,32 +74,33 @@ public final class Membership {
                 header.busPort(), false, null);
     }
 
-    /** Whether a stranger may become a member. A node that knows no owner of slots is the newcomer itself, and may join any cluster. */
-    public boolean admits(BusMessage.Heartbeat stranger) {
-        return refusal(stranger) == null;
+    /** Whether an unknown node may become a member. A node that knows no slot owner is new itself, and may join any cluster. */
+    public boolean admits(BusMessage.Heartbeat unknown) {
+        return refusal(unknown) == null;
     }
 
-    private @Nullable String refusal(BusMessage.Heartbeat stranger) {
-        if (state.voters.list().isNamed() && !stranger.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
+    private @Nullable String refusal(BusMessage.Heartbeat unknown) {
+        if (state.voters.list().isNamed() && !unknown.header().has(BusHeader.COUNTS_NAMED_VOTERS)) {
             return "it cannot count the named voters of this cluster. Start it with Granary, or run 'granary voters --owners'";
         }
-        if (hasOtherVoters(stranger.voters())) {
+        if (hasOtherVoters(unknown.voters())) {
             return "it has the voters of another cluster. Send it CLUSTER RESET first";
         }
-        // the flag came in the same release as the promise
-        return !state.settings.promised() || state.ownerCount() == 0 || stranger.header().has(BusHeader.TELLS_ALL_OWNERS) ? null
+        // the flag was introduced in the same release as cluster-promise
+        return !state.settings.promised() || state.ownerCount() == 0 || unknown.header().has(BusHeader.SENDS_ALL_OWNERS) ? null
                 : "it cannot keep the promise of this cluster (cluster-promise). Start it with Granary, or run 'granary promise off'";
     }
 
-    /** Whether the list of a stranger would replace that of this cluster, although no node here is known to have chosen it. */
-    private boolean hasOtherVoters(VoterList told) {
+    /** Whether the voter list of an unknown node would replace this cluster's, although no member is known to have chosen it. */
+    private boolean hasOtherVoters(VoterList advertised) {
         VoterList own = state.voters.list();
-        return (own.isNamed() || (told.isNamed() && state.allOwned())) && told.version() >= own.version() && !told.equals(own)
-                && state.nodes().stream().noneMatch(node -> told.names(node.id));
+        return (own.isNamed() || (advertised.isNamed() && state.allOwned())) && advertised.version() >= own.version()
+                && !advertised.equals(own)
+                && state.nodes().stream().noneMatch(node -> advertised.names(node.id));
     }
 
-    private void logRefusal(String ip, BusMessage.Heartbeat stranger) {
-        state.warning("The node " + ip + ":" + stranger.header().port() + " cannot join, because " + refusal(stranger));
+    private void logRefusal(String ip, BusMessage.Heartbeat unknown) {
+        state.warning("The node " + ip + ":" + unknown.header().port() + " cannot join, because " + refusal(unknown));
     }
 
     private void handshake(String ip, int port, int tlsPort, int busPort, boolean meet, @Nullable NodeId expected) {
@@ -112,7 +114,7 @@ public final class Membership {
                 }
             }
         }
-        if (handshakes >= HANDSHAKES_LIMIT || state.nodes().size() >= NODES_LIMIT) {
+        if (handshakes >= MAX_HANDSHAKES || state.nodes().size() >= MAX_NODES) {
             return;
         }
         Node node = new Node(NodeId.random(state.random), NodeId.randomHex(state.random), state.nowMs);
@@ -128,34 +130,34 @@ public final class Membership {
         links.connect(node);
     }
 
-    /** Gives up handshakes that got no answer, and repeats those of which only this node has seen the end. */
+    /** Aborts handshakes that have timed out, and repeats those that only this node has completed. */
     public void tick() {
-        long patienceMs = Math.max(state.settings.nodeTimeoutMs(), HANDSHAKE_LEAST_MS);
-        for (Node node : state.nodesNow()) {
+        long timeoutMs = Math.max(state.settings.nodeTimeoutMs(), MIN_HANDSHAKE_TIMEOUT_MS);
+        for (Node node : state.copyOfNodes()) {
             if (node.is(NodeFlag.HANDSHAKE)) {
-                if (state.nowMs - node.createdMs > patienceMs) {
+                if (state.nowMs - node.createdMs > timeoutMs) {
                     remove(node);
                 }
             } else if (node.meeting) {
-                meetAgain(node, patienceMs);
+                meetAgain(node, timeoutMs);
             }
         }
     }
 
-    private void meetAgain(Node node, long patienceMs) {
+    private void meetAgain(Node node, long timeoutMs) {
         Link link = node.openLink();
-        if (node.newest == null && node.inbound != null && state.nowMs - node.inbound.createdMs > patienceMs) {
-            // redis-server and Valkey connect to each node that they know, and give up a handshake sooner than this
+        if (node.lastStamp == null && node.inbound != null && state.nowMs - node.inbound.createdMs > timeoutMs) {
+            // Redis and Valkey connect to each node that they know, and abort a handshake sooner than this
             accepted(node);
-        } else if (link != null && node.pongReceivedMs >= link.createdMs && state.nowMs - node.metMs > patienceMs) {
-            // only on a link on which the node itself has answered: a node of another cluster may have its address now
+        } else if (link != null && node.pongReceivedMs >= link.createdMs && state.nowMs - node.metMs > timeoutMs) {
+            // only on a link on which the node itself has replied: a node of another cluster may have its address now
             links.meet(node, link);
         }
     }
 
-    /** A node has answered a ping. Granary names the ping only in answers to members. */
-    public void answered(Node node, BusHeader pong) {
-        if (node.meeting && pong.stamp() != null && pong.stamp().answered() != 0) {
+    /** Handles a pong. Granary identifies the ping in its reply only if the ping came from a member. */
+    public void onPong(Node node, BusHeader pong) {
+        if (node.meeting && pong.stamp() != null && pong.stamp().replyTo() != 0) {
             accepted(node);
         }
         if (node.joiningBoot != 0 && pong.stamp() != null) {
@@ -163,28 +165,28 @@ public final class Membership {
         }
     }
 
-    /** A new node may lose its power before it has stored this one. If the same process forgets this node, an operator wants that. */
-    private void watchJoining(Node node, BusHeader.Stamp answer) {
+    /** A new node may lose power before it has stored this one. If the same process forgets this node, an operator has requested that. */
+    private void watchJoining(Node node, BusHeader.Stamp reply) {
         Link link = node.openLink();
-        if (answer.answered() == 0 && answer.boot() != node.joiningBoot && link != null) {
+        if (reply.replyTo() == 0 && reply.boot() != node.joiningBoot && link != null) {
             node.joiningBoot = 0;
             links.meet(node, link);
-        } else if (answer.answered() != 0 || state.nowMs - node.metMs > state.settings.nodeTimeoutMs()) {
+        } else if (reply.replyTo() != 0 || state.nowMs - node.metMs > state.settings.nodeTimeoutMs()) {
             node.joiningBoot = 0;
         }
     }
 
     private void accepted(Node node) {
         node.meeting = false;
-        state.changedSoft();
+        state.changedLazySave();
     }
 
     /**
-     * A node in the handshake state has answered with its own ID. Returns whether it joins the table under that ID, which is
-     * false if the table already contains it, or if the node is not expected or not admitted.
+     * Handles the reply of a node in the handshake state, which contains its ID. Returns whether it joins the table under that ID. It does
+     * not if the table already contains it, or if it is not the expected node or not admitted.
      */
-    public boolean shakeHands(Link link, BusMessage.Heartbeat answer) {
-        BusHeader header = answer.header();
+    public boolean completeHandshake(Link link, BusMessage.Heartbeat reply) {
+        BusHeader header = reply.header();
         Node node = link.peer();
         Node known = state.node(header.sender());
         if (known != null) {
@@ -198,8 +200,8 @@ public final class Membership {
             remove(node);
             return false;
         }
-        if (!admits(answer)) {
-            logRefusal(node.ip, answer);
+        if (!admits(reply)) {
+            logRefusal(node.ip, reply);
             remove(node);
             return false;
         }
@@ -215,13 +217,13 @@ public final class Membership {
             node.joiningBoot = header.requireStamp().boot();
             node.metMs = state.nowMs;
         }
-        pinging.announce();
-        pinging.grown();
+        pings.announce();
+        pings.onNodeAdded();
         return true;
     }
 
-    /** Another node has answered on this node's link to a node. So the address of the expected node is no longer known. */
-    public void loseAddress(Link link) {
+    /** Clears the address of a node, because a different node has replied on the outbound link to it. */
+    public void clearAddress(Link link) {
         Node node = link.peer();
         node.flags.add(NodeFlag.NOADDR);
         node.ip = "";
@@ -229,12 +231,10 @@ public final class Membership {
         node.tlsPort = 0;
         node.busPort = 0;
         links.close(link);
-        state.changedSoft();
+        state.changedLazySave();
     }
 
-    /**
-     * A node has sent a message from an address other than the one in the table. Messages on this node's own link do not count.
-     */
+    /** Adopts the address of a message if it differs from the one in the table. Messages on the outbound link do not count. */
     public void updateAddress(Node node, Link link, BusHeader header) {
         String ip = header.ip().isEmpty() ? link.peerIp : header.ip();
         int port = clientPort(header.port(), header.secondPort());
@@ -251,24 +251,24 @@ public final class Membership {
         if (node.ip.equals(ip) && node.port == port && node.tlsPort == tlsPort && node.busPort == busPort) {
             return false;
         }
-        boolean elsewhere = !node.ip.equals(ip) || node.busPort != busPort;
+        boolean moved = !node.ip.equals(ip) || node.busPort != busPort;
         node.ip = ip;
         node.port = port;
         node.tlsPort = tlsPort;
         node.busPort = busPort;
         node.flags.remove(NodeFlag.NOADDR);
-        if (elsewhere && node.link != null) {
+        if (moved && node.link != null) {
             links.close(node.link);
         }
-        links.signOfLife(node);
+        links.resetBackoff(node);
         links.connect(node);
-        state.changedSoft();
+        state.changedLazySave();
         return true;
     }
 
     /**
-     * Learns this node's own address from a peer that has connected to it. The address to which a MEET came always replaces the
-     * known one, because the cluster uses it. Any other address counts only if none is known yet.
+     * Learns this node's own address from an inbound connection. The address at which a MEET arrived always replaces the known one, because
+     * the cluster uses it. Any other address counts only if none is known yet.
      */
     public void learnOwnAddress(Link link, boolean meet) {
         Node myself = state.myself;
@@ -278,25 +278,25 @@ public final class Membership {
         if (meet || myself.ip.isEmpty()) {
             myself.ip = link.localIp;
             state.notice("IP address for this node updated to " + myself.ip);
-            state.changedSoft();
+            state.changedLazySave();
         }
     }
 
-    /** A member gossips about a node that is not in the table. */
-    public void heardOf(GossipEntry entry) {
+    /** Handles gossip about a node that is not in the table. */
+    public void onGossip(GossipEntry entry) {
         if (entry.is(NodeFlag.NOADDR) || entry.is(NodeFlag.HANDSHAKE) || entry.ip().isEmpty()) {
             return;
         }
-        if (blacklist.contains(entry.id()) || state.nodes().size() >= NODES_LIMIT) {
+        if (blacklist.contains(entry.id()) || state.nodes().size() >= MAX_NODES) {
             return;
         }
         Node node = new Node(entry.id(), NodeId.randomHex(state.random), state.nowMs);
-        Set<NodeFlag> told = NodeFlag.of(entry.flags());
-        told.removeAll(Set.of(NodeFlag.PFAIL, NodeFlag.MYSELF));
-        if (told.contains(NodeFlag.PRIMARY) && told.contains(NodeFlag.REPLICA)) {
+        Set<NodeFlag> advertised = NodeFlag.of(entry.flags());
+        advertised.removeAll(Set.of(NodeFlag.PFAIL, NodeFlag.MYSELF));
+        if (advertised.contains(NodeFlag.PRIMARY) && advertised.contains(NodeFlag.REPLICA)) {
             return;
         }
-        node.flags.addAll(told);
+        node.flags.addAll(advertised);
         if (node.is(NodeFlag.FAIL)) {
             node.failedMs = state.nowMs;
         }
@@ -307,13 +307,16 @@ public final class Membership {
         node.storedFrom = state.out.nextGeneration();
         state.add(node);
         state.learned(false);
-        pinging.grown();
+        pings.onNodeAdded();
         links.connect(node);
     }
 
-    /** The primary of this replica migrates a slot to a node. The open slot needs an entry at once, and gossip brings the address. */
-    public void heardOfTarget(NodeId id) {
-        if (state.node(id) == null && !blacklist.contains(id) && state.nodes().size() < NODES_LIMIT) {
+    /**
+     * Adds the node to which this replica's primary migrates a slot. The open slot needs an entry at once, and gossip supplies the address
+     * later.
+     */
+    public void addMigrationTarget(NodeId id) {
+        if (state.node(id) == null && !blacklist.contains(id) && state.nodes().size() < MAX_NODES) {
             Node node = new Node(id, NodeId.randomHex(state.random), state.nowMs);
             node.flags.addAll(Set.of(NodeFlag.PRIMARY, NodeFlag.NOADDR));
             node.storedFrom = state.out.nextGeneration();
@@ -322,8 +325,8 @@ public final class Membership {
         }
     }
 
-    /** A member can reach a node that this node cannot reach, and gossips about another address of it. */
-    public void heardOfMove(Node node, GossipEntry entry) {
+    /** Adopts a new address from gossip, for a node that another member can reach and this node cannot. */
+    public void onAddressGossip(Node node, GossipEntry entry) {
         if (!entry.is(NodeFlag.NOADDR) && !entry.ip().isEmpty()) {
             move(node, entry.ip(), clientPort(entry.port(), entry.secondPort()),
                     tlsPort(entry.port(), entry.secondPort()), entry.busPort());

@@ -1,2 +1,2 @@
-/** Which nodes belong to the cluster, how this node reaches them, and which of them have failed. */
+/** Cluster membership, bus connections and failure detection. */
 package io.granary.gossip.members;

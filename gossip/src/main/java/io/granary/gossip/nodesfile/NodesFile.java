@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *     redis-server skips this field
  * @param handOvers the open hand-overs of slots to this node or from it; redis-server skips this field
  * @param abandoned slots that their owner has stopped claiming, though its line still lists them (see {@link SlotClaims}).
- *     Without this field, a node would tell others that the owner has them in an epoch in which it did not
+ *     Without this field, a node would advertise them as the owner's in an epoch in which it did not
  * @param grants the grants of other primaries (see {@link RemoteGrants})
  * @param arrivals slots that were moved here key by key, by the node that they came from; a majority may not know of these
  *     moves (see {@link UnconfirmedClaims})
@@ -116,13 +116,13 @@ public record NodesFile(
     }
 
     /**
-     * One line: a node.
+     * The line of one node.
      *
-     * @param shard 40 hexadecimal digits, empty if the file does not contain it
+     * @param shard 40 hexadecimal digits; empty if the file does not contain it
      * @param pingSentMs after a restart, it only matters whether this is 0
-     * @param pongReceivedMs 0 if the node has never answered this one as a member: then this node meets it again after a restart
-     * @param configEpoch the config epoch of the node itself, even for a replica. A {@link NodeView} of a replica contains that
-     *     of its primary instead
+     * @param pongReceivedMs 0 if the node has never replied to this one as to a member; this node then meets it again after a restart
+     * @param configEpoch the config epoch of the node itself, even for a replica. A {@link NodeView} of a replica contains that of its
+     *     primary instead
      */
     public record Entry(
             NodeId id,
@@ -166,12 +166,12 @@ public record NodesFile(
         }
     }
 
-    /** Both generations are damaged: the node must not start. */
+    /** Both generations are corrupt, so the node must not start. */
     public record Refused(String reason) implements Load {}
 
     /**
-     * There is no file, so this is a new node. An empty file is not treated like that, because it may be a damaged one that
-     * contained votes.
+     * There is no file, so this is a new node. An empty file is not treated like that, because it may be a corrupt one that contained
+     * votes.
      */
     public record Absent() implements Load {}
 
@@ -188,16 +188,16 @@ public record NodesFile(
         String reason;
         try {
             return NodesFileReader.read(current, null);
-        } catch (NodesFileReader.Damaged damaged) {
-            reason = damaged.getMessage();
+        } catch (NodesFileReader.Corrupt corrupt) {
+            reason = corrupt.getMessage();
         }
         if (previous == null) {
             return new Refused(reason + "; there is no previous generation");
         }
         try {
             return NodesFileReader.read(previous, reason);
-        } catch (NodesFileReader.Damaged damaged) {
-            return new Refused(reason + "; and in the previous generation: " + damaged.getMessage());
+        } catch (NodesFileReader.Corrupt corrupt) {
+            return new Refused(reason + "; and in the previous generation: " + corrupt.getMessage());
         }
     }
 
@@ -212,7 +212,7 @@ public record NodesFile(
                 || !migrating.isEmpty() || !importing.isEmpty() || !handOvers.isEmpty();
     }
 
-    /** The file's content, checksum and all. */
+    /** The content of the file, including its checksum. */
     public String text() {
         return NodesFileText.write(this);
     }

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a nodes file, or reports where it is damaged. It never uses a part of a damaged file, not even the first lines. */
+/** Parses a nodes file, or reports where it is corrupt. It never uses a part of a corrupt file, not even the first lines. */
 final class NodesFileReader {
 
     private static final int COLUMNS_BEFORE_SLOTS = 8;
@@ -53,29 +53,29 @@ final class NodesFileReader {
 
     private NodesFileReader() {}
 
-    /** The reason why the file is damaged, with the line number. */
-    static final class Damaged extends Exception {
+    /** The reason why the file is corrupt, with the line number. */
+    static final class Corrupt extends Exception {
         private static final long serialVersionUID = 1;
 
-        Damaged(String reason) {
+        Corrupt(String reason) {
             super(reason, null, false, false);
         }
     }
 
     /** @param warning why this is not the current file, or null */
-    static NodesFile.Loaded read(byte[] content, @Nullable String warning) throws Damaged {
+    static NodesFile.Loaded read(byte[] content, @Nullable String warning) throws Corrupt {
         NodesFileReader reader = new NodesFileReader();
-        NodesFile file = reader.file(plain(new String(content, StandardCharsets.ISO_8859_1)));
+        NodesFile file = reader.file(normalize(new String(content, StandardCharsets.ISO_8859_1)));
         return new NodesFile.Loaded(file, warning, reader.skipped);
     }
 
     /** Removes what text editors add: a byte-order mark, and carriage returns before or instead of line feeds. */
-    private static String plain(String text) {
+    private static String normalize(String text) {
         return (text.startsWith(BYTE_ORDER_MARK) ? text.substring(BYTE_ORDER_MARK.length()) : text).replace("\r\n", "\n")
                 .replace('\r', '\n');
     }
 
-    private NodesFile file(String text) throws Damaged {
+    private NodesFile file(String text) throws Corrupt {
         int number = 0;
         int start = 0;
         while (start < text.length()) {
@@ -85,16 +85,16 @@ final class NodesFileReader {
             number++;
             try {
                 line(line, ended, text.substring(0, start));
-            } catch (Damaged damaged) {
-                throw new Damaged("line " + number + ": " + damaged.getMessage());
+            } catch (Corrupt corrupt) {
+                throw new Corrupt("line " + number + ": " + corrupt.getMessage());
             }
             start = ended ? end + 1 : text.length();
         }
         if (!varsSeen) {
-            throw new Damaged("incomplete: its last line, the one with the epochs, is missing");
+            throw new Corrupt("incomplete: its last line, the one with the epochs, is missing");
         }
         if (!myselfSeen) {
-            throw new Damaged("no node is marked as myself");
+            throw new Corrupt("no node is marked as myself");
         }
         for (NodesFile.Entry node : nodes) {
             currentEpoch = Math.max(currentEpoch, node.configEpoch());
@@ -103,38 +103,38 @@ final class NodesFileReader {
                 grants, arrivals, newcomer, voters, records);
     }
 
-    private void line(String line, boolean ended, String before) throws Damaged {
+    private void line(String line, boolean ended, String before) throws Corrupt {
         if (line.isBlank()) {
             return;
         }
         if (varsSeen) {
-            throw new Damaged("something follows the line with the epochs");
+            throw new Corrupt("something follows the line with the epochs");
         }
         if (line.startsWith("vars ")) {
             vars(line, ended, before);
         } else if (ended) {
             node(line.split(" "));
         } else {
-            throw new Damaged("cut off");
+            throw new Corrupt("cut off");
         }
     }
 
-    private void vars(String line, boolean ended, String before) throws Damaged {
+    private void vars(String line, boolean ended, String before) throws Corrupt {
         int checksumAt = line.indexOf(NodesFileText.CHECKSUM);
         if (checksumAt < 0 && !ended) {
-            throw new Damaged("cut off, because it has no line end; if an editor has removed it, add it again");
+            throw new Corrupt("cut off, because it has no line end; if an editor has removed it, add it again");
         }
         String values = checksumAt < 0 ? line : line.substring(0, checksumAt);
         if (checksumAt >= 0) {
             int end = checksumAt + NodesFileText.CHECKSUM.length();
             if (!line.substring(end).equals(NodesFileText.checksum(before + line.substring(0, end)))) {
-                throw new Damaged("the checksum does not match");
+                throw new Corrupt("the checksum does not match");
             }
         }
         String[] words = values.split(" ");
         if (words.length < 5 || words.length % 2 == 0 || !words[1].equals("currentEpoch")
                 || !words[3].equals("lastVoteEpoch")) {
-            throw new Damaged("not the line with the epochs");
+            throw new Corrupt("not the line with the epochs");
         }
         currentEpoch = number(words[2], Long.MAX_VALUE);
         lastVoteEpoch = number(words[4], Long.MAX_VALUE);
@@ -152,12 +152,12 @@ final class NodesFileReader {
         }
         if (checksumAt >= 0 && !skipped.isEmpty()) {
             // Only Granary writes a checksum. A newer version may depend on this unknown field, so it must not be skipped.
-            throw new Damaged("unknown field '" + skipped.iterator().next() + "'; a newer version may have written it");
+            throw new Corrupt("unknown field '" + skipped.iterator().next() + "'; a newer version may have written it");
         }
         varsSeen = true;
     }
 
-    private void newcomer(String value) throws Damaged {
+    private void newcomer(String value) throws Corrupt {
         newcomer = value.equals("yes");
         if (value.startsWith(NodesFileText.SKIPPED_VOTERS)) {
             voters(value.substring(NodesFileText.SKIPPED_VOTERS.length()));
@@ -165,102 +165,102 @@ final class NodesFileReader {
             try {
                 records = RecordsText.stored(value.substring(NodesFileText.SKIPPED_RECORDS.length()));
             } catch (IllegalArgumentException _) {
-                throw new Damaged("in-sync sets '" + value + "'");
+                throw new Corrupt("in-sync sets '" + value + "'");
             }
         }
     }
 
-    private void voters(String text) throws Damaged {
+    private void voters(String text) throws Corrupt {
         try {
             voters = VotersText.stored(text);
         } catch (IllegalArgumentException _) {
-            throw new Damaged("voters '" + text + "'");
+            throw new Corrupt("voters '" + text + "'");
         }
     }
 
-    private void handOvers(String list) throws Damaged {
+    private void handOvers(String list) throws Corrupt {
         for (String open : list.split(",", -1)) {
             String[] parts = open.split(":", -1);
             if (parts.length != 5) {
-                throw new Damaged("hand-over '" + open + "'");
+                throw new Corrupt("hand-over '" + open + "'");
             }
             handOvers.add(new NodesFile.OpenHandOver(
                     stage(parts[0]), id(parts[1]).hex(), slots(parts[4]), id(parts[2]), number(parts[3], Long.MAX_VALUE)));
         }
     }
 
-    private void grants(String list) throws Damaged {
+    private void grants(String list) throws Corrupt {
         for (String grant : list.split(",", -1)) {
             String[] parts = grant.split(":", -1);
             if (parts.length != 5) {
-                throw new Damaged("grant '" + grant + "'");
+                throw new Corrupt("grant '" + grant + "'");
             }
             grants.add(new SlotGrant(
                     id(parts[0]), id(parts[1]).hex(), id(parts[2]), number(parts[3], Long.MAX_VALUE), slots(parts[4])));
         }
     }
 
-    private void arrivals(String list) throws Damaged {
+    private void arrivals(String list) throws Corrupt {
         for (String arrival : list.split(",", -1)) {
             int colon = arrival.indexOf(':');
             if (colon < 0) {
-                throw new Damaged("arrival '" + arrival + "'");
+                throw new Corrupt("arrival '" + arrival + "'");
             }
             arrivals.put(id(arrival.substring(0, colon)), slots(arrival.substring(colon + 1)));
         }
     }
 
-    private static NodesFile.OpenHandOver.Stage stage(String word) throws Damaged {
+    private static NodesFile.OpenHandOver.Stage stage(String word) throws Corrupt {
         for (NodesFile.OpenHandOver.Stage stage : NodesFile.OpenHandOver.Stage.values()) {
             if (stage.word().equals(word)) {
                 return stage;
             }
         }
-        throw new Damaged("stage of a hand-over '" + word + "'");
+        throw new Corrupt("stage of a hand-over '" + word + "'");
     }
 
-    private static SlotSet slots(String ranges) throws Damaged {
+    private static SlotSet slots(String ranges) throws Corrupt {
         BitSet slots = new BitSet(Slot.COUNT);
         for (String range : ranges.split("\\+", -1)) {
             int dash = range.indexOf('-');
             int first = slot(dash < 0 ? range : range.substring(0, dash));
             int last = dash < 0 ? first : slot(range.substring(dash + 1));
             if (last < first) {
-                throw new Damaged("slots '" + ranges + "'");
+                throw new Corrupt("slots '" + ranges + "'");
             }
             slots.set(first, last + 1);
         }
         return SlotSet.of(slots);
     }
 
-    private void contested(String list) throws Damaged {
+    private void contested(String list) throws Corrupt {
         for (String contest : list.split(",", -1)) {
             int colon = contest.indexOf(':');
             if (colon < 0) {
-                throw new Damaged("contest '" + contest + "'");
+                throw new Corrupt("contest '" + contest + "'");
             }
             contested.put(id(contest.substring(0, colon)), number(contest.substring(colon + 1), Long.MAX_VALUE));
         }
     }
 
-    private void node(String[] columns) throws Damaged {
+    private void node(String[] columns) throws Corrupt {
         if (columns.length < COLUMNS_BEFORE_SLOTS) {
-            throw new Damaged("only " + columns.length + " columns");
+            throw new Corrupt("only " + columns.length + " columns");
         }
         NodeId id = id(columns[0]);
         if (!ids.add(id)) {
-            throw new Damaged("node " + id + " for the second time");
+            throw new Corrupt("node " + id + " for the second time");
         }
         Address address = address(columns[1]);
         Set<NodeFlag> flags = flags(columns[2]);
         boolean myself = flags.contains(NodeFlag.MYSELF);
         if (myself && myselfSeen) {
-            throw new Damaged("a second node is marked as myself");
+            throw new Corrupt("a second node is marked as myself");
         }
         myselfSeen |= myself;
         boolean linked = columns[7].equals("connected");
         if (!linked && !columns[7].equals("disconnected")) {
-            throw new Damaged("link state '" + columns[7] + "'");
+            throw new Corrupt("link state '" + columns[7] + "'");
         }
         nodes.add(new NodesFile.Entry(
                 id,
@@ -293,14 +293,14 @@ final class NodesFileReader {
         private String shard = "";
     }
 
-    private Address address(String column) throws Damaged {
+    private Address address(String column) throws Corrupt {
         Address address = new Address();
         String[] parts = column.split(",", -1);
         int at = parts[0].indexOf('@');
         String client = at < 0 ? parts[0] : parts[0].substring(0, at);
         int colon = client.lastIndexOf(':');
         if (colon < 0) {
-            throw new Damaged("address '" + column + "'");
+            throw new Corrupt("address '" + column + "'");
         }
         // A start script that edits this column may have left its placeholder here, such as ${POD_IP}. The nodes learn their addresses
         // from each other.
@@ -315,7 +315,7 @@ final class NodesFileReader {
             auxiliary(address, parts[i]);
         }
         if (!Names.isHostname(address.hostname)) {
-            throw new Damaged("name in '" + column + "'");
+            throw new Corrupt("name in '" + column + "'");
         }
         if (!Names.isHumanName(address.humanName)) {
             // The node will send its name again.
@@ -327,10 +327,10 @@ final class NodesFileReader {
         return address;
     }
 
-    private void auxiliary(Address address, String field) throws Damaged {
+    private void auxiliary(Address address, String field) throws Corrupt {
         int equals = field.indexOf('=');
         if (equals < 1) {
-            throw new Damaged("field '" + field + "'");
+            throw new Corrupt("field '" + field + "'");
         }
         String value = field.substring(equals + 1);
         switch (field.substring(0, equals)) {
@@ -346,7 +346,7 @@ final class NodesFileReader {
         }
     }
 
-    private static Set<NodeFlag> flags(String column) throws Damaged {
+    private static Set<NodeFlag> flags(String column) throws Corrupt {
         Set<NodeFlag> flags = EnumSet.noneOf(NodeFlag.class);
         if (column.equals("noflags")) {
             return flags;
@@ -357,16 +357,16 @@ final class NodesFileReader {
         return flags;
     }
 
-    private static NodeFlag flag(String word) throws Damaged {
+    private static NodeFlag flag(String word) throws Corrupt {
         for (NodeFlag flag : NodeFlag.values()) {
             if (flag.word().equals(word)) {
                 return flag;
             }
         }
-        throw new Damaged("unknown flag '" + word + "'");
+        throw new Corrupt("unknown flag '" + word + "'");
     }
 
-    private SlotSet slots(String[] columns, NodeId id, boolean myself) throws Damaged {
+    private SlotSet slots(String[] columns, NodeId id, boolean myself) throws Corrupt {
         List<Integer> slots = new ArrayList<>();
         for (int i = COLUMNS_BEFORE_SLOTS; i < columns.length; i++) {
             if (columns[i].startsWith("[") && myself) {
@@ -377,7 +377,7 @@ final class NodesFileReader {
                 int last = dash < 0 ? first : slot(columns[i].substring(dash + 1));
                 for (int slot = first; slot <= last; slot++) {
                     if (owners[slot] != null) {
-                        throw new Damaged("slot " + slot + " for the second time");
+                        throw new Corrupt("slot " + slot + " for the second time");
                     }
                     owners[slot] = id;
                     slots.add(slot);
@@ -388,43 +388,43 @@ final class NodesFileReader {
     }
 
     /** {@code [93->-id]} or {@code [77-<-id]}. */
-    private void open(String column) throws Damaged {
+    private void open(String column) throws Corrupt {
         int dash = column.indexOf('-');
         if (dash < 0 || !column.endsWith("]") || column.length() != dash + 3 + NodeId.LENGTH + 1) {
-            throw new Damaged("open slot '" + column + "'");
+            throw new Corrupt("open slot '" + column + "'");
         }
         int slot = slot(column.substring(1, dash));
         NodeId other = id(column.substring(dash + 3, column.length() - 1));
         switch (column.substring(dash, dash + 3)) {
             case "->-" -> migrating.put(slot, other);
             case "-<-" -> importing.put(slot, other);
-            default -> throw new Damaged("open slot '" + column + "'");
+            default -> throw new Corrupt("open slot '" + column + "'");
         }
     }
 
-    private static int slot(String text) throws Damaged {
+    private static int slot(String text) throws Corrupt {
         return (int) number(text, Slot.COUNT - 1);
     }
 
-    private static NodeId id(String text) throws Damaged {
+    private static NodeId id(String text) throws Corrupt {
         if (!NodeId.isValid(text)) {
-            throw new Damaged("not a node id: '" + text + "'");
+            throw new Corrupt("not a node id: '" + text + "'");
         }
         return new NodeId(text);
     }
 
-    private static long number(String text, long most) throws Damaged {
+    private static long number(String text, long max) throws Corrupt {
         if (text.isEmpty() || text.length() > 19 || !text.chars().allMatch(c -> c >= '0' && c <= '9')) {
-            throw new Damaged("not a number: '" + text + "'");
+            throw new Corrupt("not a number: '" + text + "'");
         }
         try {
             long value = Long.parseLong(text);
-            if (value <= most) {
+            if (value <= max) {
                 return value;
             }
         } catch (NumberFormatException _) {
             // The number is too large for a long, so it is out of range.
         }
-        throw new Damaged("out of range: '" + text + "'");
+        throw new Corrupt("out of range: '" + text + "'");
     }
 }

@@ -8,12 +8,12 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Decides about the keys of MIGRATING slots, if this primary returns to the cluster and finds that other shards have all its slots.
+ * Decides what happens to the keys of MIGRATING slots if this primary rejoins the cluster and finds that other shards own all its slots.
  *
- * <p>If the target has only claimed too early, these keys are the only copy. If a successor has completed the moves and left the shard,
- * they are out of date, and a repair would bring deleted keys back. So the keys stay unless there is a sign of a successor: closed slots
- * have left too, or this node is contested and one of its replicas has left the shard. The voters remember the contest until this node
- * answers. This node then keeps it until all its replicas have answered ({@link UnresolvedElections}).
+ * <p>If the target has merely claimed too early, these keys are the only copy. If a successor has completed the migrations and left the
+ * shard, they are stale, and a repair would bring deleted keys back. The keys therefore stay unless there is evidence of a successor:
+ * closed slots have moved, too, or this node is contested and one of its replicas has left the shard. The voters remember the contest until
+ * this node replies. This node then keeps it until all its replicas have replied ({@link UnresolvedElections}).
  */
 public final class AbsentSource {
 
@@ -29,23 +29,23 @@ public final class AbsentSource {
         this.state = state;
     }
 
-    /** Another shard has taken these slots of this node, which were not open. */
+    /** Records that another shard has taken these slots of this node, which were not open. */
     void lost(SlotSet closed) {
         lostClosedSlots |= absent && !state.handOver.kept.containsAll(closed);
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     public void step() {
         Node me = state.myself;
-        boolean contested = UnresolvedElections.bars(me, me.configEpoch());
+        boolean contested = UnresolvedElections.isContested(me, me.configEpoch());
         wasContested |= contested;
         if (state.isSource() && !me.ownsSlots() && (lostClosedSlots || (wasContested && replicas.stream().anyMatch(this::hasLeft)))) {
-            state.notice("The moves of this node have ended in its absence: its keys are out of date");
+            state.notice("The slot migrations of this node were completed in its absence: deleting its stale keys");
             state.dropKeys(SlotSet.of(state.open.migrating.keySet().stream().mapToInt(slot -> slot)));
             state.open.migrating.clear();
             state.changedDurably();
         }
-        absent = state.isSource() && (contested || state.data.recalls() || !state.downReason.isEmpty());
+        absent = state.isSource() && (contested || state.data.isRecovering() || !state.downReason.isEmpty());
         if (!absent) {
             lostClosedSlots = false;
             wasContested = false;

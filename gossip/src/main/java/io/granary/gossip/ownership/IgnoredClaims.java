@@ -6,21 +6,19 @@ import io.granary.slots.SlotSet;
 import java.util.BitSet;
 
 /**
- * Claims that this node ignores for a second, because an operator has just removed the slots from their owners here with
- * DELSLOTS. {@code redis-cli --cluster fix} does that on a node that has keys of an open slot. Then it sends ADDSLOTS and
- * BUMPEPOCH.
+ * The claims that this node ignores for a second, because an operator has just unassigned their slots here with DELSLOTS. {@code redis-cli
+ * --cluster fix} does that on a node that has keys of an open slot, and then sends ADDSLOTS and BUMPEPOCH.
  *
- * <p>THE DANGER. The old owner continues to claim the slots, and its heartbeat may arrive between any two of these commands. If
- * it arrives before ADDSLOTS, the old owner gets the slot back, and ADDSLOTS fails with "already busy". If it arrives before
- * BUMPEPOCH, the greater epoch of the old owner wins, and this node deletes the keys for which the slot was taken. Redis nodes
- * ping each other so seldom that this hardly ever happens. Granary's nodes ping more often.
+ * <p>PROBLEM. The old owner continues to claim the slots, and its heartbeat may arrive between any two of these commands. If it arrives
+ * before ADDSLOTS, the old owner gets the slot back, and ADDSLOTS fails with "already busy". If it arrives before BUMPEPOCH, the greater
+ * epoch of the old owner wins, and this node deletes the keys for which the slot was taken. Redis nodes ping each other so rarely that this
+ * hardly ever happens, but Granary nodes ping more often.
  *
- * <p>THE RULE. For a second this node ignores all claims to such a slot. A node that adds the slot takes a greater epoch at the
- * same time.
+ * <p>RULE. This node ignores all claims to such a slot for a second. A node that adds the slot takes a greater epoch at the same time.
  */
 public final class IgnoredClaims {
 
-    private static final long UNHEARD_MS = 1000;
+    private static final long IGNORE_MS = 1000;
 
     private final ClusterState state;
     private final BitSet slots = new BitSet(Slot.COUNT);
@@ -30,10 +28,7 @@ public final class IgnoredClaims {
         this.state = state;
     }
 
-    /**
-     * DELSLOTS has removed the owners of these slots. Slots that this node owned itself are left out, because no other node
-     * claims them.
-     */
+    /** Records the slots of a DELSLOTS, except those that this node owned itself, because no other node claims them. */
     public void deleted(BitSet deleted) {
         deleted.stream().forEach(slot -> slots.set(slot, state.owner(slot) != state.myself));
         atMs = state.nowMs;
@@ -43,7 +38,7 @@ public final class IgnoredClaims {
         return slots.intersects(added);
     }
 
-    /** An operator has assigned these slots, or has decided what becomes of them. Claims to them count again. */
+    /** Accepts claims to these slots again, because an operator has assigned them or decided their state. */
     public void settled(BitSet decided) {
         slots.andNot(decided);
     }
@@ -57,7 +52,7 @@ public final class IgnoredClaims {
     }
 
     /** Returns the claimed slots without those whose claims are ignored now. */
-    SlotSet heard(SlotSet claimed) {
-        return slots.isEmpty() || state.nowMs - atMs >= UNHEARD_MS ? claimed : claimed.minus(SlotSet.of(slots));
+    SlotSet withoutIgnored(SlotSet claimed) {
+        return slots.isEmpty() || state.nowMs - atMs >= IGNORE_MS ? claimed : claimed.minus(SlotSet.of(slots));
     }
 }

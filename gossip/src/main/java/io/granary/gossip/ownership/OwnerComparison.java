@@ -10,7 +10,7 @@ import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 
-/** What this node does when a heartbeat says which owners its sender knows. {@link KnownOwners} explains the rule. */
+/** Compares the slot owners that a heartbeat lists with those that this node knows. {@link KnownOwners} explains the rule. */
 public final class OwnerComparison {
     private final ClusterState state;
     private final Messages messages;
@@ -20,8 +20,8 @@ public final class OwnerComparison {
         this.messages = messages;
     }
 
-    /** To be called for each heartbeat of a member, when this node has taken over the claims in it. */
-    public void heard(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
+    /** Called for each heartbeat of a member, after this node has adopted the claims in it. */
+    public void onHeartbeat(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
         boolean pong = heartbeat.type() == MessageType.PONG;
         PingExtension.KnownClaims claims = heartbeat.extension(PingExtension.KnownClaims.class);
         if (claims != null && pong && link.inbound) {
@@ -35,15 +35,15 @@ public final class OwnerComparison {
         sender.votingShards = shards;
         if (pong && !link.inbound && !differed && messages.knownOwners().knowsOtherVoters(sender) && state.downReason.isEmpty()) {
             // the lease might end before the next regular ping
-            messages.inquire(link, false);
+            messages.probe(link, false);
         }
     }
 
-    /** Tells the sender of a ping the owners that it has missed. Returns false if it may count a majority of other voters all the same. */
-    public boolean informAsker(Link link, Node sender, BusMessage.Heartbeat ping) {
+    /** Sends the sender of a ping the owners that it has missed. Returns false if it may still count a majority of different voters. */
+    public boolean updateRequester(Link link, Node sender, BusMessage.Heartbeat ping) {
         PingExtension.KnownClaims claims = ping.extension(PingExtension.KnownClaims.class);
         if (claims != null) {
-            messages.tellOwners(link, claims);
+            messages.sendOwners(link, claims);
             return true;
         }
         // Redis and Valkey compare nothing
@@ -52,17 +52,17 @@ public final class OwnerComparison {
     }
 
     /**
-     * If the claim of this node changes the set of voters, tells a voter that has confirmed it the owners that the voter has missed.
-     * Returns whether the confirmation counts. It does only if the voter had stored all these owners.
+     * If this node's claim changes the set of voters, sends a voter that has confirmed it the owners that the voter has missed. Returns
+     * whether the confirmation counts, which it does only if the voter had stored all these owners.
      */
-    public boolean informConfirmer(Link link, BusMessage.Heartbeat confirmation) {
+    public boolean updateConfirmer(Link link, BusMessage.Heartbeat confirmation) {
         PingExtension.KnownClaims claims = confirmation.extension(PingExtension.KnownClaims.class);
         if (claims == null || !state.changesVoters()) {
             return true;
         }
-        if (messages.tellOwners(link, claims)) {
-            messages.askForConfirmation(link);
+        if (messages.sendOwners(link, claims)) {
+            messages.requestConfirmation(link);
         }
-        return confirmation.header().requireStamp().answered() > link.toldSequence;
+        return confirmation.header().requireStamp().replyTo() > link.lastUpdateSequence;
     }
 }

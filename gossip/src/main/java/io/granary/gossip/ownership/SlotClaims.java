@@ -17,34 +17,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who owns which slot, according to this node.
+ * Applies the slot claims of other nodes to this node's slot table (clusterUpdateSlotsConfigWith in Redis).
  *
- * <p>THE DANGER. There is no table of slots that all nodes agree on. Each primary says in every heartbeat which slots it
- * claims, and in which config epoch. Each receiver keeps the best claim that it has heard for each slot. If it believes too
- * little, a slot keeps an owner that is gone. If it believes too much, a slot goes to a node whose claim is out of date,
- * and the writes of the rightful owner are lost.
+ * <p>PROBLEM. There is no slot table that all nodes agree on. Each primary states in every heartbeat which slots it claims, and in which
+ * config epoch, and each receiver keeps the best claim that it has seen for each slot. If it accepts too few claims, a slot keeps an owner
+ * that is gone. If it accepts too many, a slot goes to a node with a stale claim, and the writes of the legitimate owner are lost.
  *
- * <p>THE RULE. A claim is accepted if the slot has no owner, or if its epoch is greater than the owner's. Equal epochs
- * change nothing (see {@link Epochs#partFrom}). The epoch compared is the one in the message, never the greatest that was
- * heard of the sender: an old message may still be on its way. So the epoch of a slot only grows, and two nodes that have
- * heard the same claims in any order agree.
+ * <p>RULE. A claim is accepted if the slot has no owner, or if its epoch is greater than the owner's. Equal epochs change nothing (see
+ * {@link Epochs#resolveCollision}). The comparison uses the epoch in the message, never the greatest known epoch of the sender, because an
+ * old message may still be in flight. The epoch of a slot thus only grows, and two nodes that have received the same claims in any order
+ * agree.
  *
- * <p>THE FOUR EXCEPTIONS. (1) Gossip does not change a slot that is open here with SETSLOT IMPORTING, since the operator who
- * moves it will say when it is done. (2) A slot that its owner stops to claim stays with it, because clients must be sent somewhere.
- * It is marked as abandoned, so that no node is told of it as a fact. So is a slot that its owner has claimed only in an earlier epoch.
- * Any claim takes it, unless it is being handed over. (3) A claimer with an older epoch than the owner's is told by UPDATE who owns the
- * slot, because after a partition the owner itself may not be able to tell.
- * (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
+ * <p>EXCEPTIONS.
+ * <ol>
+ * <li>Gossip does not change a slot that is open here with SETSLOT IMPORTING, because the operator will report the end of its migration.
+ * <li>A slot that its owner stops claiming stays with that owner, because clients must be redirected somewhere. It is marked as
+ *     <em>abandoned</em>, so that it is not advertised to other nodes. So is a slot that its owner has claimed only in an earlier epoch.
+ *     Any claim takes an abandoned slot, unless it is being handed over.
+ * <li>A claimer with an older epoch than the owner's gets an UPDATE, because after a partition the owner itself may be unable to reach it.
+ * <li>A primary that becomes a replica of its shard's new primary passes all its slots to that node at once.
+ * </ol>
  *
- * <p>ONE PRIMARY FOR EACH SHARD. A primary follows its own replica that has taken its place, even if that replica claims only some of the
- * slots. The shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the
- * shard would have two primaries, and one of them would stay contested. An equal shard ID is no proof of such a failover: a replica may
- * have been reset, and got slots by a move. The source of such a move has seen the reset, but its other replicas may have missed it. So
- * they follow only when their primary does, or would do if it had not failed ({@link OwnRole#followLeaderOfShard}).
+ * <p>ONE PRIMARY PER SHARD. A primary follows its own replica that has replaced it, even if that replica claims only some of the slots. The
+ * shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the shard would have two
+ * primaries, and one of them would stay contested. An equal shard ID does not prove such a failover: a replica may have been reset, and
+ * then received slots by a migration. The source of that migration has seen the reset, but its other replicas may have missed it. They
+ * therefore follow only when their primary does, or would if it had not failed ({@link OwnRole#followLeaderOfShard}).
  *
- * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
- * If the keys were kept, deleted data would reappear when the slot returns. Only the keys of a slot that is MIGRATING stay, because
- * they have not moved yet (but see {@link AbsentSource}).
+ * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change. If the keys were
+ * kept, deleted data would reappear when the slot returns. Only the keys of a MIGRATING slot stay, because they have not moved yet (but see
+ * {@link AbsentSource}).
  */
 public final class SlotClaims {
 
@@ -78,7 +80,7 @@ public final class SlotClaims {
         private boolean expected = true;
         private boolean reopened;
 
-        /** @param mine this node, or the primary that it follows, null where it knows none */
+        /** @param mine this node, or its primary; null if that is unknown */
         Gain(Node claimer, @Nullable Node mine) {
             this.claimer = claimer;
             this.mine = mine;
@@ -86,7 +88,7 @@ public final class SlotClaims {
     }
 
     /**
-     * A primary claims slots in an epoch: by its own heartbeat, or by another node's UPDATE.
+     * Applies the claim of a primary, from its own heartbeat or from another node's UPDATE.
      *
      * @param predecessor the primary that the claimer followed until this message; null if it was no replica
      */
@@ -103,19 +105,19 @@ public final class SlotClaims {
             state.abandon(before.and(slots), false);
         }
         Gain gain = new Gain(claimer, mine);
-        SlotSet wanted = free(ignoredClaims.heard(slots.minus(before)), claimer);
+        SlotSet wanted = changeable(ignoredClaims.withoutIgnored(slots.minus(before)), claimer);
         SlotSet unowned = wanted;
         for (Node owner : state.ownersOf(wanted)) {
             SlotSet part = owner.slots().and(wanted);
             unowned = unowned.minus(part);
-            gain(gain, better(part, owner, claimer, epoch), owner);
+            gain(gain, wonFrom(part, owner, claimer, epoch), owner);
         }
         gain(gain, unowned, null);
         if (outdated) {
-            // An UPDATE would name these slots with the claimer's later epoch, and their true owner would delete its keys.
+            // An UPDATE would list these slots with the claimer's later epoch, and their true owner would delete its keys.
             state.abandon(claimer.slots().minus(before), true);
         }
-        // Only now: the code above needs the nodes from which open slots are imported.
+        // This must come last, because the code above needs the sources of the open slots.
         gain.succeeded.forEach(owner -> state.succeeds(claimer, owner));
         store(gain);
         if (mine != null && gain.fromMine > 0 && !gain.reopened) {
@@ -127,10 +129,10 @@ public final class SlotClaims {
     }
 
     /**
-     * The slots that gossip may change. A slot that is being imported stays with its owner, or with the node that takes the
-     * owner's place in its shard. The replicas of the importing node learn from that node that the slot has arrived.
+     * The slots that gossip may change. A slot that is being imported stays with its owner, or with the owner's successor in its shard. The
+     * replicas of the importing node learn from that node that the slot has arrived.
      */
-    private SlotSet free(SlotSet slots, Node claimer) {
+    private SlotSet changeable(SlotSet slots, Node claimer) {
         if (state.open.importing.isEmpty() || claimer == state.myself.primary) {
             return slots;
         }
@@ -141,13 +143,13 @@ public final class SlotClaims {
     }
 
     /** Returns the slots of an owner to which the claimer has a better claim. */
-    private SlotSet better(SlotSet slots, Node owner, Node claimer, long epoch) {
+    private SlotSet wonFrom(SlotSet slots, Node owner, Node claimer, long epoch) {
         return owner.configEpoch() < epoch
                 ? slots
-                : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.stepDown(slots, claimer, epoch));
+                : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.toReturn(slots, claimer, epoch));
     }
 
-    /** The claimer takes slots from one owner, or null for slots without an owner. */
+    /** Transfers slots from one owner to the claimer. The owner is null for unassigned slots. */
     private void gain(Gain gain, SlotSet slots, @Nullable Node owner) {
         if (slots.isEmpty()) {
             return;
@@ -175,7 +177,7 @@ public final class SlotClaims {
     private boolean take(SlotSet slots, @Nullable Node owner, Node claimer) {
         SlotSet reopened = unconfirmed.reopen(slots, claimer);
         reopened.forEach(slot -> state.notice(
-                "Slot " + slot + " is " + claimer + "'s again, where its move here was not known: its keys stay"));
+                "Slot " + slot + " belongs to " + claimer + " again, which did not know of its migration here: keeping its keys"));
         if (owner == state.myself) {
             SlotSet closed = slots.filter(slot -> !state.open.contains(slot));
             state.dropKeysFor(claimer, closed);
@@ -192,9 +194,9 @@ public final class SlotClaims {
 
     private void store(Gain gain) {
         if (gain.any && gain.expected) {
-            // This is the end of a migration. A node that forgets it after a power cut claims the slot in an older epoch, and
-            // the others correct it.
-            state.changedForTheProcess();
+            // This is the end of a migration. A node that loses it in a power failure claims the slot in an older epoch, and the others
+            // correct it.
+            state.changedWithoutFsync();
         } else if (gain.fromMine > 0) {
             state.changedDurably();
         } else if (gain.any) {
@@ -202,16 +204,17 @@ public final class SlotClaims {
         }
     }
 
-    /** This node, or the primary that it follows, has lost slots to the claimer, perhaps its last one. */
+    /** Called when this node, or its primary, has lost slots to the claimer, perhaps its last one. */
     private void lost(Node claimer, Node mine, boolean ownsNothingElse) {
         if (mine.slotCount() > 0 || !isSuccessor(claimer, mine, ownsNothingElse)) {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (sameShard || (state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.data.recalls()))) {
+        if (sameShard || (state.handOver.kept.isEmpty() && !state.open.mayHaveKeys()
+                && !(mine == state.myself && state.data.isRecovering()))) {
             role.followSuccessor(claimer);
         } else if (mine == state.myself) {
-            // The slots may still come back, or keys are left. The replicas wait, too, and then go where this node goes.
+            // The slots may still come back, or keys are left. The replicas wait, too, and then follow this node's choice.
             state.handOver.emptiedBy = claimer;
         }
     }
@@ -227,14 +230,14 @@ public final class SlotClaims {
                 || state.settings.replicas().allowMigration();
     }
 
-    /** A node has answered {@link Messages#askForConfirmation}. */
-    public void answered(Node node, BusHeader pong) {
-        unconfirmed.answered(node, pong);
+    /** Handles the reply to {@link Messages#requestConfirmation}. */
+    public void onPong(Node node, BusHeader pong) {
+        unconfirmed.onPong(node, pong);
     }
 
     /**
-     * Tells the sender on {@code link} about every node that owns, in a greater epoch, slots that the sender claims in {@code
-     * epoch}. If that owner is this node, the sender is told only after the epoch is on disk.
+     * Sends an UPDATE on {@code link} for every node that owns, in a greater epoch, slots that the sender claims in {@code epoch}. If that
+     * owner is this node, the UPDATE is sent only once the epoch is on disk.
      */
     public void correct(Link link, Node claimant, long epoch, SlotSet slots) {
         SlotSet disputed = slots.minus(claimant.slots()).minus(state.abandoned());
@@ -247,7 +250,7 @@ public final class SlotClaims {
         }
     }
 
-    /** A node has sent an UPDATE: it knows a newer owner of slots that this node or another one has claimed. */
+    /** Handles an UPDATE, whose sender knows a newer owner of slots that this node or another one has claimed. */
     public void updated(BusMessage.Update update) {
         Node node = state.node(update.node());
         if (node == null || node == state.myself || node.configEpoch() > update.configEpoch()) {
@@ -275,21 +278,23 @@ public final class SlotClaims {
         }
     }
 
-    /** A node is a primary from now on. */
+    /** Makes a node a primary. */
     public void promote(Node node) {
         if (node.isPrimary()) {
             return;
         }
         node.shard(node.shard());
         state.attach(node, null);
-        state.becomes(node, NodeFlag.PRIMARY);
-        state.changedSoft();
+        state.setRole(node, NodeFlag.PRIMARY);
+        state.changedLazySave();
     }
 
     /**
-     * A node says that it is a replica of {@code primary}, null when that is unknown here, in the epoch of its primary, and
-     * with its slots. A primary of the same shard has been failed over and its slots are its successor's, but for those that
-     * it had given away before; one that went to another shard has left its slots.
+     * Handles a node that reports itself as a replica, with the epoch and the slots of its primary. If it was a primary of the same shard,
+     * it has been failed over, and its slots belong to its successor, except those that it had given away before. If it has moved to
+     * another shard, its slots are released.
+     *
+     * @param primary null if it is unknown here
      */
     public void demote(Node node, @Nullable Node primary, BusHeader header) {
         long epoch = header.configEpoch();
@@ -309,44 +314,44 @@ public final class SlotClaims {
                 newEpoch(successor, header);
                 state.succeeds(successor, node);
             }
-            // This node took its slots when it was elected. It would take any other slots away from their owners. The slots
-            // that a replica names for its primary do not count if this node knows a newer epoch of that primary.
+            // This node took its slots when it was elected, and would take any other slots away from their owners. The slots that a replica
+            // lists for its primary do not count if this node knows a newer epoch of that primary.
             SlotSet claimed = primary != null && epoch < primary.configEpoch() ? SlotSet.EMPTY : header.slots();
-            leave(node, successor != state.myself ? successor : null, claimed);
-            state.becomes(node, NodeFlag.REPLICA);
+            transferSlots(node, successor != state.myself ? successor : null, claimed);
+            state.setRole(node, NodeFlag.REPLICA);
             state.changedDurably();
             if (successor != null && header.stamp() != null && !claimed.isEmpty()) {
-                // This message ends the contest of the node. So this node must also learn whether the successor has won slots of a
+                // This message resolves the contest of the node, so this node must also learn whether the successor has won slots of a
                 // hand-over.
                 claimed(successor, epoch, claimed, null);
             }
         } else if (!node.isReplica()) {
-            state.becomes(node, NodeFlag.REPLICA);
+            state.setRole(node, NodeFlag.REPLICA);
         }
         if (primary != null && primary != node && node.primary != primary && !follows(primary, node)) {
             state.attach(node, primary);
-            state.changedSoft();
+            state.changedLazySave();
         }
     }
 
-    /** The slots of a node that is no longer a primary go to its successor, which claims them; null if there is none. */
-    private void leave(Node node, @Nullable Node heir, SlotSet claimed) {
+    /** Passes the slots of a demoted primary to its successor, which claims them, or releases them if the successor is null. */
+    private void transferSlots(Node node, @Nullable Node successor, SlotSet claimed) {
         SlotSet left = node.slots();
-        if (heir == null) {
+        if (successor == null) {
             state.release(left);
         } else {
-            state.assign(left, heir);
+            state.assign(left, successor);
             state.abandon(left.minus(claimed), true);
         }
         state.out.log(
                 left.isEmpty() ? Output.Level.VERBOSE : Output.Level.NOTICE,
                 "Node " + node + " is no longer master of shard " + node.shard() + "; its " + left.size()
-                        + " slot(s) went to " + (heir == null ? "no other node" : heir));
+                        + " slot(s) went to " + (successor == null ? "no other node" : successor));
     }
 
     /**
-     * Takes over a primary's new epoch. Slots that the primary no longer claims are marked as abandoned, because no node may be
-     * told that it owns them in this epoch.
+     * Adopts a primary's new epoch. Slots that the primary no longer claims are marked as abandoned, because they must not be advertised as
+     * its slots in this epoch.
      */
     private void newEpoch(Node primary, BusHeader header) {
         if (header.configEpoch() > primary.configEpoch() && primary != state.myself) {
@@ -355,7 +360,7 @@ public final class SlotClaims {
         }
     }
 
-    /** Whether a replica's chain of primaries leads to {@code node}: such a ring is not believed. */
+    /** Whether a replica's chain of primaries leads to {@code node}. Such a cycle is not accepted. */
     private static boolean follows(Node replica, Node node) {
         Node step = replica;
         for (int steps = 0; step != null && steps < 8; steps++) {

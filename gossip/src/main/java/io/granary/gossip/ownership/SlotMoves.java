@@ -1,8 +1,8 @@
 package io.granary.gossip.ownership;
 
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.failover.EpochBump;
 import io.granary.gossip.failover.Epochs;
-import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
@@ -12,29 +12,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLUSTER SETSLOT: an operator moves one slot from one primary to another, key by key.
+ * CLUSTER SETSLOT, with which an operator migrates one slot from one primary to another, key by key.
  *
- * <p>If only the primary knew its open slots, they would be lost when it fails. So its replicas are told before the primary
- * changes anything ({@link OperatorRequest.FromPrimary}). They store the open slots of their primary as their own, and a
- * replica that is elected continues with them. When the slot gets its new owner, the replicas of the new owner are told first.
- * Otherwise the new owner could die after only some nodes have heard its claim, and no other node could claim the slot. The
- * other shards believe only the claim of the primary itself, in a greater epoch.
+ * <p>If only the primary knew its open slots, they would be lost when it fails. It therefore replicates each request before it changes
+ * anything ({@link OperatorRequest.FromPrimary}). Its replicas store the open slots as their own, and an elected replica continues with
+ * them. When the slot gets its new owner, the replicas of that owner are informed first. Otherwise the new owner could crash after only
+ * some nodes have received its claim, and no other node could claim the slot. The other shards accept only the claim of the primary itself,
+ * in a greater epoch.
  *
- * <p>With a write quorum, a majority has to permit that epoch. Otherwise a primary that has been replaced could win all its slots back.
+ * <p>With a write quorum, a majority must approve that epoch. Otherwise a replaced primary could win all its slots back.
  */
 public final class SlotMoves {
 
     private final ClusterState state;
     private final Messages messages;
     private final Epochs epochs;
-    private final HigherEpoch higher;
+    private final EpochBump epochBump;
     private final UnconfirmedClaims unconfirmed;
 
-    public SlotMoves(ClusterState state, Messages messages, Epochs epochs, HigherEpoch higher, UnconfirmedClaims unconfirmed) {
+    public SlotMoves(ClusterState state, Messages messages, Epochs epochs, EpochBump epochBump, UnconfirmedClaims unconfirmed) {
         this.state = state;
         this.messages = messages;
         this.epochs = epochs;
-        this.higher = higher;
+        this.epochBump = epochBump;
         this.unconfirmed = unconfirmed;
     }
 
@@ -47,8 +47,8 @@ public final class SlotMoves {
     }
 
     /**
-     * A replica is told what its primary is about to do. It ignores a request that it would refuse: the primary may know more, and its next
-     * messages will show the result. But no message shows that keys leave the shard, so MIGRATING and its end always count.
+     * Applies a request that the primary has replicated. The replica ignores a request that it would refuse: the primary may know more, and
+     * its next messages will show the result. But no message shows that keys leave the shard, so MIGRATING and its end are always applied.
      */
     public void fromPrimary(OperatorRequest.SetSlot request) {
         boolean counts = request instanceof OperatorRequest.SetSlotMigrating(_, String target)
@@ -57,7 +57,7 @@ public final class SlotMoves {
             apply(request);
         } else if (request instanceof OperatorRequest.SetSlotNode set && !set.keysLeft()
                 && state.open.migrating.remove(set.slot()) != null) {
-            state.changedForTheProcess();
+            state.changedWithoutFsync();
         }
     }
 
@@ -68,8 +68,8 @@ public final class SlotMoves {
     }
 
     /**
-     * Whether this primary cannot beat the owner of a slot that it imports yet. If so, it asks the voters for a greater epoch. It also
-     * waits while a replica may replace it, because that replica would not claim the slot.
+     * Whether this primary's epoch does not exceed that of the owner of an imported slot yet. If so, it requests a greater epoch from the
+     * voters. It also waits while a replica may replace it, because that replica would not claim the slot.
      */
     public boolean awaitEpoch(int slot) {
         Node owner = state.owner(slot);
@@ -77,10 +77,10 @@ public final class SlotMoves {
             return false;
         }
         if (state.myself.configEpoch() <= owner.configEpoch()) {
-            higher.want();
+            epochBump.request();
         }
         return state.storedConfigEpoch <= owner.configEpoch() || !state.data.mayServe()
-                || UnresolvedElections.bars(state.myself, state.myself.configEpoch());
+                || UnresolvedElections.isContested(state.myself, state.myself.configEpoch());
     }
 
     /** See {@link UnconfirmedClaims#awaitMajority}. */
@@ -125,8 +125,8 @@ public final class SlotMoves {
     }
 
     /**
-     * Whether the request would change nothing. A tool that moves a slot tells every primary, and some may already have heard
-     * of it from others.
+     * Whether the request would change nothing. A resharding tool sends it to every primary, and some may already have learned of the
+     * change by gossip.
      */
     public boolean isKnown(OperatorRequest.SetSlot request) {
         return switch (request) {
@@ -143,9 +143,9 @@ public final class SlotMoves {
     /**
      * Executes a request that was not {@linkplain #refusal refused}, and stores the change.
      *
-     * <p>Only IMPORTING and NODE at the target wait for the disk. After a power cut, no other node would tell the target that it has the
-     * slot, so the target would delete the keys. The other three requests do not wait, because a tool moves thousands of slots.
-     * With a write quorum, each node of both shards syncs the opening of a slot.
+     * <p>Only IMPORTING and NODE at the target wait for an fsync. After a power failure, no other node would inform the target that it has
+     * the slot, so the target would delete the keys. The other three requests do not wait, because a tool migrates thousands of slots. With
+     * a write quorum, each node of both shards syncs the opening of a slot.
      */
     public void apply(OperatorRequest.SetSlot request) {
         switch (request) {
@@ -163,7 +163,7 @@ public final class SlotMoves {
                 || (state.settings.replicas().writeQuorum() && state.open.contains(request.slot()))) {
             state.changedDurably();
         } else {
-            state.changedForTheProcess();
+            state.changedWithoutFsync();
         }
     }
 
@@ -172,7 +172,7 @@ public final class SlotMoves {
         return Objects.requireNonNull(state.node(id));
     }
 
-    /** Ends the migration of a slot: both sides are told its new owner. */
+    /** Ends the migration of a slot. Both sides receive this request with the new owner. */
     private void setOwner(OperatorRequest.SetSlotNode set) {
         int slot = set.slot();
         Node node = named(set.owner());
@@ -186,10 +186,10 @@ public final class SlotMoves {
             state.handOver.emptiedBy = node;
         }
         if (node == primary() && unconfirmed.arrived(slot) && node == state.myself) {
-            // The old owner claims the slot until it hears of this. Only a greater epoch makes all nodes accept the new
-            // owner. They hear of it as soon as it is on disk.
+            // The old owner claims the slot until it learns of this, and only a greater epoch makes all nodes accept the new owner. The
+            // epoch is announced as soon as it is on disk.
             if (needsMajority(set)) {
-                unconfirmed.tellWhenStored(slot);
+                unconfirmed.announceWhenStored(slot);
             } else if (epochs.bump()) {
                 state.notice("configEpoch updated after importing slot " + slot);
             } else {

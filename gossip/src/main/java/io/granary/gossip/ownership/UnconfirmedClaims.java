@@ -17,29 +17,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slots that this shard has claimed one by one with CLUSTER SETSLOT, and of which a majority may not know yet.
+ * The slots that this shard has claimed one by one with CLUSTER SETSLOT, and that a majority may not know of yet.
  *
- * <p>THE DANGER. This node asks no other before it claims a slot in this way. If the slot's source has just failed, voters
- * that have not heard of the claim may elect a replica of the source, which then takes the slot back with a greater epoch.
- * A source that takes another epoch before it hears of the claim does the same. All keys of the slot are here by then, and
- * a node that loses a slot deletes its keys (Redis does, and they are gone).
+ * <p>PROBLEM. This node consults no other node before such a claim. If the slot's source has just failed, voters that have not seen the
+ * claim may elect a replica of the source, which then takes the slot back with a greater epoch. So does a source that takes a new epoch
+ * before it sees the claim. All keys of the slot are here by then, and a node that loses a slot deletes its keys (in Redis, they are lost).
  *
- * <p>THE RULE. Until a majority has the claim on disk ({@link QuorumConfirmation}), the source or its successor gets the
- * slot back if it claims it in this node's epoch or a later one. But the keys stay, and the slot is open again as it was
- * before: the source is marked as the node from which it is imported. So clients are still sent to the keys, and the move
- * can be finished again. Once a majority knows, the source's shard can get the slot back only by a move.
+ * <p>RULE. Until a majority has the claim on disk ({@link QuorumConfirmation}), the source or its successor gets the slot back if it claims
+ * it in this node's epoch or a later one. But the keys stay, and the slot is IMPORTING from the source again. Clients are thus still
+ * redirected to the keys, and the migration can be completed again. Once a majority knows the claim, the source's shard can get the slot
+ * back only by a migration.
  *
- * <p>WITH A WRITE QUORUM, the operator's OK waits for the majority, because the source then forgets the move. And a node of the source's
- * shard may have won an epoch just before. So the rule holds until that shard has been heard again, and hides no winner.
+ * <p>WITH A WRITE QUORUM, the operator's OK waits for the majority, because the source then forgets the migration. Also, a node of the
+ * source's shard may have won an epoch just before. The rule therefore applies until that shard has sent a new message, and can have no
+ * unknown winner.
  *
- * <p>These slots are stored with the claim, since this process may end before a majority knows, and start again.
+ * <p>These slots are stored with the claim, because this process may restart before a majority knows.
  *
- * <p>WHAT IT COSTS. While slots arrive, this node asks the voters one question per second, no matter how many slots there are.
- * With a write quorum, it asks at once. Each voter that answers has to sync its nodes file.
+ * <p>COST. While slots arrive, this node requests one confirmation per second, regardless of the number of slots. With a write quorum, it
+ * requests one at once. Each voter that confirms must sync its nodes file.
  */
 public final class UnconfirmedClaims {
 
-    private static final long ASK_MS = 1000;
+    private static final long CONFIRM_INTERVAL_MS = 1000;
 
     private record Arrival(Node source, long atMs, boolean confirmed) {}
 
@@ -48,17 +48,17 @@ public final class UnconfirmedClaims {
     private final UnresolvedElections elections;
     private final TreeMap<Integer, Arrival> unconfirmed = new TreeMap<>();
 
-    /** The question that the voters are being asked; null if there is none. {@code asked} contains its slots. */
+    /** The running confirmation; null if there is none. {@code confirmingSlots} contains its slots. */
     private @Nullable QuorumConfirmation confirmation;
 
-    private final Set<Integer> asked = new TreeSet<>();
+    private final Set<Integer> confirmingSlots = new TreeSet<>();
 
-    private long askedMs;
+    private long lastRequestMs;
 
-    /** Whether a second question follows, so that a majority stores the owners that the first one has told ({@code KnownOwners}). */
-    private boolean passesOn;
+    /** Whether a second confirmation follows, so that a majority stores the owners learned in the first ({@code KnownOwners}). */
+    private boolean needsSecondRound;
 
-    /** The save that has the slots in {@code OpenSlots.unstored}. */
+    /** The generation of the save that contains the slots in {@code OpenSlots.unstored}. */
     private long storedFrom;
 
     public UnconfirmedClaims(ClusterState state, Messages messages, UnresolvedElections elections) {
@@ -80,7 +80,7 @@ public final class UnconfirmedClaims {
         });
     }
 
-    /** The node has started: the age of the restored claims counts from now on. */
+    /** Called when the node starts. The age of the restored claims counts from now on. */
     public void started() {
         unconfirmed.replaceAll((_, each) -> new Arrival(each.source, state.nowMs, false));
         if (state.myself.primary != null) {
@@ -97,40 +97,39 @@ public final class UnconfirmedClaims {
         return stored;
     }
 
-    /** This shard owns a slot now. Ends its import, and returns whether there was one. */
+    /** Called when this shard has become the owner of a slot. Ends its import, and returns whether there was one. */
     public boolean arrived(int slot) {
         Node source = state.open.importing.remove(slot);
         if (source != null) {
             unconfirmed.put(slot, new Arrival(source, state.nowMs, false));
-            asked.remove(slot);
+            confirmingSlots.remove(slot);
         }
         return source != null;
     }
 
-    /** If this node forgot a claim that only the source's shard has heard, no node would claim the slot. */
-    void tellWhenStored(int slot) {
+    /** If this node lost a claim that only the source's shard has received, no node would claim the slot. */
+    void announceWhenStored(int slot) {
         state.open.unstored = state.open.unstored.plus(SlotSet.of(slot));
         storedFrom = state.out.nextGeneration();
     }
 
-    /** Whether a majority has yet to confirm this primary's claim of a slot. If so, the voters are asked without delay. */
+    /** Whether a majority has yet to confirm this primary's claim of a slot. If so, the confirmation starts at once. */
     boolean awaitMajority(int slot) {
         Arrival arrival = unconfirmed.get(slot);
         boolean waits = arrival != null && !arrival.confirmed;
         if (waits && confirmation == null) {
-            ask();
+            confirmPending();
         }
         return waits;
     }
 
     /** Returns the slots that this shard gives back because their source, or its successor, claims them in this epoch. */
-    SlotSet stepDown(SlotSet slots, Node claimer, long epoch) {
+    SlotSet toReturn(SlotSet slots, Node claimer, long epoch) {
         return epoch < state.myConfigEpoch() ? SlotSet.EMPTY : from(slots, claimer);
     }
 
     /**
-     * The claimer owns these slots from now on. Slots that came from its shard are open here again, as slots that are being
-     * imported. They are returned.
+     * Called when the claimer has become the owner of these slots. Reopens those that came from its shard as IMPORTING, and returns them.
      */
     SlotSet reopen(SlotSet slots, Node claimer) {
         SlotSet back = from(slots, claimer);
@@ -154,25 +153,25 @@ public final class UnconfirmedClaims {
                 && !claimer.shard().equals(state.myself.shard());
     }
 
-    void answered(Node node, BusHeader pong) {
+    void onPong(Node node, BusHeader pong) {
         if (confirmation != null) {
-            confirmation.answered(node, pong);
+            confirmation.onPong(node, pong);
         }
     }
 
     public void tick() {
         if (unconfirmed.isEmpty()) {
-            endQuestion();
+            endConfirmation();
             return;
         }
         Node primary = state.myself.isPrimary() ? state.myself : state.myself.primary;
         unconfirmed.keySet().removeIf(slot -> state.owner(slot) != primary);
-        // The primary of a replica asks the voters, and does not tell the replica the result.
+        // The primary of a replica runs the confirmation, and does not send the result to the replica.
         unconfirmed.values().removeIf(each -> (each.confirmed || state.myself.isReplica()) && isSettled(each));
         if (confirmation != null) {
-            confirmation.ask();
-        } else if (state.myself.isPrimary() && state.nowMs - askedMs >= ASK_MS) {
-            ask();
+            confirmation.request();
+        } else if (state.myself.isPrimary() && state.nowMs - lastRequestMs >= CONFIRM_INTERVAL_MS) {
+            confirmPending();
         }
     }
 
@@ -186,54 +185,54 @@ public final class UnconfirmedClaims {
                 .allMatch(node -> node == state.myself || node.dataReceivedMs > endMs);
     }
 
-    private void ask() {
-        asked.clear();
+    private void confirmPending() {
+        confirmingSlots.clear();
         unconfirmed.forEach((slot, arrival) -> {
             if (!arrival.confirmed) {
-                asked.add(slot);
+                confirmingSlots.add(slot);
             }
         });
-        if (!asked.isEmpty() && state.open.unstored.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch()) {
-            askedMs = state.nowMs;
+        if (!confirmingSlots.isEmpty() && state.open.unstored.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch()) {
+            lastRequestMs = state.nowMs;
             boolean quorum = state.settings.replicas().writeQuorum();
-            passesOn = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.ownsSlots());
-            state.open.changesVoters = passesOn || (quorum && state.myself.slotCount() == asked.size());
-            beginQuestion();
+            needsSecondRound = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.ownsSlots());
+            state.open.changesVoters = needsSecondRound || (quorum && state.myself.slotCount() == confirmingSlots.size());
+            startConfirmation();
         }
     }
 
-    private void beginQuestion() {
+    private void startConfirmation() {
         confirmation = new QuorumConfirmation(state, messages, 0);
-        confirmation.ask();
+        confirmation.request();
     }
 
-    private void endQuestion() {
+    private void endConfirmation() {
         confirmation = null;
         state.open.changesVoters = false;
     }
 
-    /** To be called after every input. Notes the claims that a majority has confirmed. */
+    /** Records the claims that a majority has confirmed. Called after every input. */
     public void step() {
         if (!state.open.unstored.isEmpty() && state.out.isStored(storedFrom)) {
             state.open.unstored = SlotSet.EMPTY;
             messages.broadcastPong();
             if (confirmation == null && state.myself.isPrimary()) {
-                ask();
+                confirmPending();
             }
         }
         if (confirmation == null || !confirmation.step()) {
             return;
         }
-        if (passesOn) {
-            passesOn = false;
-            beginQuestion();
+        if (needsSecondRound) {
+            needsSecondRound = false;
+            startConfirmation();
             return;
         }
-        endQuestion();
+        endConfirmation();
         if (state.settings.replicas().writeQuorum()) {
-            asked.forEach(slot -> unconfirmed.computeIfPresent(slot, (_, each) -> new Arrival(each.source, state.nowMs, true)));
+            confirmingSlots.forEach(slot -> unconfirmed.computeIfPresent(slot, (_, each) -> new Arrival(each.source, state.nowMs, true)));
         } else {
-            unconfirmed.keySet().removeAll(asked);
+            unconfirmed.keySet().removeAll(confirmingSlots);
         }
     }
 }

@@ -1,2 +1,2 @@
-/** Which primary owns which slot: the claims in heartbeats, and what operators say with CLUSTER SETSLOT. */
+/** Slot ownership: the claims in heartbeats, and CLUSTER SETSLOT. */
 package io.granary.gossip.ownership;

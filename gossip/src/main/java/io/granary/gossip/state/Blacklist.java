@@ -6,22 +6,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * The nodes that an operator has removed with CLUSTER FORGET. For a while gossip does not add them again, which leaves time to
- * remove them from all other nodes. A full list drops its oldest entry.
+ * The nodes that an operator has removed with CLUSTER FORGET. Gossip does not add them again for a while, which leaves time to remove them
+ * from all other nodes. A full list drops its oldest entry.
  */
 public final class Blacklist {
 
     private static final long FORGET_MS = 60_000;
-    private static final long LONGEST_MS = 3_600_000;
+    private static final long MAX_TTL_MS = 3_600_000;
 
     /**
-     * The greatest number of entries, which is also that of the node table. Without a limit, a faulty peer could fill the
-     * memory with invented nodes.
+     * The maximum number of entries, which equals that of the node table. Without a limit, a faulty peer could fill the memory with
+     * invented nodes.
      */
-    private static final int LIMIT = 4096;
+    private static final int MAX_ENTRIES = 4096;
 
-    /** The greatest number of forgotten nodes in one message. */
-    private static final int TOLD_LIMIT = 64;
+    /** The maximum number of forgotten nodes in one message. */
+    private static final int MAX_PER_MESSAGE = 64;
 
     private final ClusterState state;
     private final LinkedHashMap<NodeId, Long> untilMs = new LinkedHashMap<>();
@@ -36,18 +36,18 @@ public final class Blacklist {
         this.state = state;
     }
 
-    /** An operator forgets a node here. */
+    /** Adds a node that an operator has forgotten at this node. */
     public void add(NodeId id) {
         metMs.remove(id);
         put(id, FORGET_MS);
     }
 
     /**
-     * Another node has told that a node was forgotten; {@code ttlS} is the remaining time of that entry. Returns false if an
-     * operator has added the node again here since.
+     * Adds a node that a peer reports as forgotten, for the remaining {@code ttlS} seconds. Returns false if an operator has added the node
+     * here again since.
      */
     public boolean add(NodeId id, long ttlS) {
-        long leftMs = Math.clamp(ttlS, 0, LONGEST_MS / 1000) * 1000;
+        long leftMs = Math.clamp(ttlS, 0, MAX_TTL_MS / 1000) * 1000;
         if (metMs.containsKey(id) && state.nowMs + leftMs - FORGET_MS <= metMs.get(id)) {
             return false;
         }
@@ -56,16 +56,16 @@ public final class Blacklist {
     }
 
     private void put(NodeId id, long forMs) {
-        if (untilMs.size() == LIMIT && !untilMs.containsKey(id)) {
+        if (untilMs.size() == MAX_ENTRIES && !untilMs.containsKey(id)) {
             untilMs.pollFirstEntry();
         }
         untilMs.put(id, state.nowMs + forMs);
     }
 
-    /** A handshake with the node has ended. */
+    /** Called when a handshake with the node has completed. */
     public void met(NodeId id) {
         untilMs.remove(id);
-        if (metMs.size() == LIMIT) {
+        if (metMs.size() == MAX_ENTRIES) {
             metMs.pollFirstEntry();
         }
         metMs.put(id, state.nowMs);
@@ -81,10 +81,10 @@ public final class Blacklist {
         metMs.clear();
     }
 
-    List<PingExtension.ForgottenNode> told() {
+    List<PingExtension.ForgottenNode> toExtensions() {
         expire();
         return untilMs.entrySet().stream()
-                .limit(TOLD_LIMIT)
+                .limit(MAX_PER_MESSAGE)
                 .map(entry -> new PingExtension.ForgottenNode(entry.getKey(), (entry.getValue() - state.nowMs) / 1000))
                 .toList();
     }

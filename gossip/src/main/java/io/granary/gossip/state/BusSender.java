@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Gives messages to their links, and counts all that are sent and received. */
+/** Queues messages on their links, and counts the sent and received ones. */
 final class BusSender {
 
     private final ClusterState state;
@@ -21,17 +21,14 @@ final class BusSender {
         this.state = state;
     }
 
-    /** The link on which a member can be sent messages now; null if there is none. */
+    /** The link on which messages can be sent to a member now; null if there is none. */
     static @Nullable Link linkTo(Node node) {
         return node.is(NodeFlag.HANDSHAKE) ? null : node.openLink();
     }
 
-    /**
-     * Whether the peer is a redis-server or Valkey node. If a message to such a node contains no names, it believes that this
-     * node has none.
-     */
+    /** Whether the peer runs Redis or Valkey. Such a node concludes from a message without names that this node has none. */
     static boolean isForeign(Link link) {
-        return link.node != null && link.node.newest == null;
+        return link.node != null && link.node.lastStamp == null;
     }
 
     /** Sends a message, unless it could make this node look healthy while it is behind. */
@@ -42,28 +39,28 @@ final class BusSender {
     }
 
     /**
-     * Whether a message must not be sent while this node is behind, because a redis-server or Valkey node could conclude that
-     * this node is healthy. Messages on this node's own links do not have that effect. They tell the present address of this
-     * node to peers that are not connected to it, and may still try an earlier address.
+     * Whether a message must be withheld while this node is behind, because a Redis or Valkey node could conclude from it that this node is
+     * healthy. Messages on outbound links do not have that effect. They give this node's current address to peers that are not connected to
+     * it, and may still be trying an earlier address.
      */
     private static boolean isWithheld(Link link) {
         Node peer = link.node;
         boolean introduces = !link.inbound && peer != null && peer.inbound == null;
-        return (peer == null || peer.newest == null) && !introduces;
+        return (peer == null || peer.lastStamp == null) && !introduces;
     }
 
-    /** As {@link #send}, also while this node is behind. */
+    /** Like {@link #send}, even while this node is behind. */
     void sendAnyway(Link link, BusMessage message) {
         sent[message.type().code()]++;
         state.out.add(new Output.Send(link.number, message));
     }
 
-    /** Sends a message once all that has changed so far is on disk. */
+    /** Sends a message once all changes so far are on disk. */
     void sendAfterSave(Link link, BusMessage message) {
         sendAfterSave(link, message, () -> true);
     }
 
-    /** As before, unless the message is no longer wanted by then. */
+    /** Sends a message once all changes so far are on disk, unless it is obsolete by then. */
     void sendAfterSave(Link link, BusMessage message, BooleanSupplier wanted) {
         sent[message.type().code()]++;
         state.out.afterSave(new Output.Send(link.number, message), wanted);

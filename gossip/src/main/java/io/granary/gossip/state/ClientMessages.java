@@ -6,10 +6,7 @@ import io.granary.gossip.MessageType;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The receivers of messages that clients have published. There are many such messages and they do not change the cluster state,
- * so the driver sends them itself.
- */
+/** The routing of pub/sub messages. They are frequent and do not change the cluster state, so the driver sends them itself. */
 public final class ClientMessages {
 
     private final ClusterState state;
@@ -36,7 +33,7 @@ public final class ClientMessages {
         return new MessageRoute(links.isEmpty() ? null : headers.next(), links, shortLinks);
     }
 
-    /** The nodes that want keyspace events and can be sent some now. */
+    /** The connected nodes that have subscribed to keyspace events. */
     public List<EventReceiver> eventReceivers() {
         List<EventReceiver> receivers = new ArrayList<>();
         for (Node node : state.nodes()) {
@@ -53,7 +50,7 @@ public final class ClientMessages {
         sender.countReceived(type);
     }
 
-    /** Counts a message that went to so many nodes. */
+    /** Counts a message that was sent to this many nodes. */
     public void countSent(MessageType type, int nodes) {
         sender.countSent(type, nodes);
     }

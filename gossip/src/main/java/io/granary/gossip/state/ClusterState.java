@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterState {
 
-    /** In a cluster with more nodes than this, frequent news about other nodes is published and saved only with the next tick. */
-    private static final int SMALL = 64;
+    /** In a cluster with more nodes than this, a burst of updates about other nodes is published and saved only with the next tick. */
+    private static final int SMALL_CLUSTER = 64;
 
-    /** News is frequent if it arrives within this time of the previous news. */
-    private static final long CROWD_MS = 100;
+    /** An update belongs to a burst if it arrives within this time of the previous one. */
+    private static final long BURST_MS = 100;
 
     /**
      * A primary that has lost slots to a node of its own shard normally follows that node within this time. After that, it
      * deletes the keys of these slots.
      */
-    private static final long SUCCEEDED_LEAST_MS = 1000;
+    private static final long MIN_DEMOTION_TIMEOUT_MS = 1000;
 
     public final RandomGenerator random;
     public final Outbox out = new Outbox();
@@ -43,16 +43,16 @@ public final class ClusterState {
     /** This node. */
     public final Node myself;
 
-    /** The time of the input at hand. */
+    /** The time of the current input. */
     public long nowMs;
 
     /** When this process has started. */
     public long startedMs;
 
-    /** The greatest epoch that was heard of. */
+    /** The greatest epoch that this node has seen. */
     private long currentEpoch;
 
-    /** The config epoch of this node that is stored on disk. Other nodes are told only this one. */
+    /** The config epoch of this node that is on disk. Only this one is advertised to other nodes. */
     public long storedConfigEpoch;
 
     /** The epoch of the last vote granted. */
@@ -87,7 +87,7 @@ public final class ClusterState {
     }
 
     /** A copy, for loops that remove nodes. */
-    public Collection<Node> nodesNow() {
+    public Collection<Node> copyOfNodes() {
         return List.copyOf(nodes.all());
     }
 
@@ -100,12 +100,12 @@ public final class ClusterState {
         return nodes().get(random.nextInt(nodes().size()));
     }
 
-    /** The node of that name, null when unknown. */
+    /** The node with this ID; null if it is unknown. */
     public @Nullable Node node(NodeId id) {
         return nodes.find(id);
     }
 
-    /** The node of that name as an operator wrote it, null when unknown. */
+    /** The node with this ID, as an operator wrote it; null if it is unknown. */
     public @Nullable Node node(String id) {
         return NodeId.isValid(id) ? nodes.find(new NodeId(id)) : null;
     }
@@ -118,7 +118,7 @@ public final class ClusterState {
         nodes.rename(node, id);
     }
 
-    /** Forgets a node and every trace of it, but for its links. */
+    /** Removes a node and all references to it, except its links. */
     public void remove(Node node) {
         release(node.slots());
         open.closeAll(node);
@@ -135,10 +135,7 @@ public final class ClusterState {
         changed();
     }
 
-    /**
-     * A node has replaced another. Slots that were being migrated to the old node, or imported from it, are now moved to or
-     * from the new one.
-     */
+    /** Records that a node has replaced another. Open slots that named the old node as their target or source now name the new one. */
     public void succeeds(Node successor, Node predecessor) {
         predecessor.succeededEpoch = successor.configEpoch();
         if (successor != myself) {
@@ -147,8 +144,8 @@ public final class ClusterState {
     }
 
     /**
-     * A node replicates that primary from now on, null for none. A primary lacks a replica if it has lost its last one through a
-     * failover or a failure, but not if that replica was forgotten or now follows another primary.
+     * Sets the primary of a node, or null for none. A primary is orphaned if it has lost its last replica through a failover or a failure,
+     * but not if that replica was forgotten or now follows another primary.
      */
     public void attach(Node node, @Nullable Node primary) {
         Node left = node.primary;
@@ -176,25 +173,25 @@ public final class ClusterState {
         return null;
     }
 
-    /** Whether this node is a primary that moves a slot away key by key. It may have keys even if it has lost all its slots. */
+    /** Whether this node is a primary that migrates a slot away key by key. It may have keys even if it has lost all its slots. */
     public boolean isSource() {
         return myself.isPrimary() && !open.migrating.isEmpty();
     }
 
-    /** A node is a primary, or a replica, from now on. */
-    public void becomes(Node node, NodeFlag role) {
+    /** Sets the role of a node. */
+    public void setRole(Node node, NodeFlag role) {
         node.flags.remove(NodeFlag.PRIMARY);
         node.flags.remove(NodeFlag.REPLICA);
         node.flags.add(role);
         nodes.changed();
     }
 
-    /** A node is contested in that epoch, 0 when it is not any more. */
+    /** Marks a node as contested in this epoch, or clears the mark with 0. */
     public void contest(Node node, long epoch) {
         nodes.contest(node, epoch);
     }
 
-    /** All that are contested. */
+    /** All contested nodes. */
     public List<Node> contested() {
         return nodes.contested();
     }
@@ -214,12 +211,12 @@ public final class ClusterState {
         return owners.changes() + removals;
     }
 
-    /** Gives slots to a node, no matter who had them. */
+    /** Assigns slots to a node, regardless of their previous owners. */
     public void assign(SlotSet slots, Node node) {
         boolean taken = owners.assign(slots, node);
         nodes.changed();
         if (node == myself) {
-            lost.foundHere(slots);
+            lost.regained(slots);
         }
         if (taken) {
             changed();
@@ -252,16 +249,16 @@ public final class ClusterState {
     /** Marks slots as abandoned, because their owners no longer claim them, or removes the mark. */
     public void abandon(SlotSet slots, boolean areAbandoned) {
         if (owners.abandon(slots, areAbandoned)) {
-            changedSoft();
+            changedLazySave();
         }
     }
 
-    /** Slots whose keys are to be deleted here, since another node owns them now. */
+    /** Schedules the deletion of the keys of slots that another node owns now. */
     public void dropKeys(SlotSet slots) {
         lost.add(slots.minus(handOver.kept));
     }
 
-    /** As {@link #dropKeys}, of slots that have gone from this node to the claimer. */
+    /** Like {@link #dropKeys}, for slots that have moved from this node to the claimer. */
     public void dropKeysFor(Node claimer, SlotSet slots) {
         if (claimer.shard().equals(myself.shard())) {
             lost.addSucceeded(slots, nowMs);
@@ -271,7 +268,7 @@ public final class ClusterState {
     }
 
     /** Cancels the deletions that {@link #dropKeys} has requested during this input. */
-    public void keepLostKeys() {
+    public void cancelKeyDrops() {
         lost.keep();
     }
 
@@ -317,7 +314,7 @@ public final class ClusterState {
         changedDurably();
     }
 
-    /** As {@link #beginEpoch}, by one. Returns the new epoch. */
+    /** Like {@link #beginEpoch}, by one. Returns the new epoch. */
     public long beginNextEpoch() {
         beginEpoch(currentEpoch + 1);
         return currentEpoch;
@@ -341,7 +338,7 @@ public final class ClusterState {
         lastVoteEpoch = lastVote;
     }
 
-    /** As {@link #loadEpochs}. */
+    /** Like {@link #loadEpochs}. */
     public void loadConfigEpoch(Node node, long epoch) {
         node.configEpoch(epoch);
     }
@@ -372,7 +369,7 @@ public final class ClusterState {
         return myself.primary == null ? myself.configEpoch() : myself.primary.configEpoch();
     }
 
-    /** The view has changed. */
+    /** Records that the view has changed. */
     public void changed() {
         keepTicking();
         changes++;
@@ -380,7 +377,7 @@ public final class ClusterState {
         healthChanged = true;
     }
 
-    /** Something has happened that later ticks may have to continue, so none of them is left out for a while. */
+    /** Keeps the normal tick rate for a while, because later ticks may have to continue what has just happened. */
     public void keepTicking() {
         busyMs = nowMs;
     }
@@ -395,15 +392,15 @@ public final class ClusterState {
         return changes;
     }
 
-    /** The view has changed, but can be published with the next tick: only a connection or a time differs. */
-    public void changedSoon() {
+    /** Records a change of the view that can wait for the next tick, because only a connection or a time differs. */
+    public void changedLazyView() {
         timesChanged = true;
     }
 
     public void tick() {
         viewChanged |= timesChanged;
-        long leaveMs = nowMs - Math.max(SUCCEEDED_LEAST_MS, 2 * settings.nodeTimeoutMs());
-        dropKeys(lost.takeSucceeded(leaveMs));
+        long cutoffMs = nowMs - Math.max(MIN_DEMOTION_TIMEOUT_MS, 2 * settings.nodeTimeoutMs());
+        dropKeys(lost.takeSucceeded(cutoffMs));
         timesChanged = false;
     }
 
@@ -419,44 +416,41 @@ public final class ClusterState {
         return taken;
     }
 
-    /** The state has changed. The change is saved with the next tick, because it is useful after a restart. */
-    public void changedSoft() {
+    /** Records a change that is useful after a restart. It is saved with the next tick. */
+    public void changedLazySave() {
         changed();
         out.saveSoon();
     }
 
-    /**
-     * The state has changed. The change must survive a crash of the process. A power cut may lose it, because other nodes know
-     * it, too.
-     */
-    public void changedForTheProcess() {
+    /** Records a change that must survive a crash of the process. A power failure may lose it, because other nodes know it, too. */
+    public void changedWithoutFsync() {
         changed();
         out.write();
     }
 
-    /** The state has changed. The change must survive a power cut. */
+    /** Records a change that must survive a power failure. */
     public void changedDurably() {
         changed();
         out.save();
     }
 
     /**
-     * This node has learned something about another node. When a large cluster forms, this happens many times in a moment. Each
-     * view and each nodes file takes time in proportion to the number of nodes. So only the first change is published and saved
-     * at once. Changes that follow shortly after it wait for the next tick.
+     * Records an update about another node. While a large cluster forms, updates arrive in bursts, and each view and each nodes file takes
+     * time in proportion to the number of nodes. Only the first update of a burst is therefore published and saved at once. The others wait
+     * for the next tick.
      */
     public void learned(boolean durably) {
-        boolean crowd = nodes().size() > SMALL && nowMs - learnedMs < CROWD_MS;
+        boolean burst = nodes().size() > SMALL_CLUSTER && nowMs - learnedMs < BURST_MS;
         learnedMs = nowMs;
-        if (crowd) {
+        if (burst) {
             keepTicking();
             changes++;
-            changedSoon();
+            changedLazyView();
             out.saveSoon();
         } else if (durably) {
             changedDurably();
         } else {
-            changedSoft();
+            changedLazySave();
         }
     }
 

@@ -9,17 +9,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a heartbeat tells about other nodes than its sender.
+ * The gossip section of a heartbeat, which describes nodes other than its sender.
  *
- * <p>It gossips about a tenth of the nodes, at least three, chosen at random. It also contains all nodes that this one
- * suspects, since a suspicion must reach a majority within two node timeouts to become a FAIL. If half of a thousand
- * nodes are gone, Redis sends five hundred entries in every frame, just when all nodes are busy. So a frame holds at most
- * {@link #ENTRIES_LIMIT} entries here, and the suspects in it are chosen at random.
+ * <p>It covers a random tenth of the nodes, and at least three. It also contains all nodes that this one suspects, because a PFAIL must
+ * reach a majority within two node timeouts to become a FAIL. If half of a thousand nodes are down, Redis sends five hundred entries in
+ * every frame, just when all nodes are busy. Here, a frame has at most {@link #MAX_ENTRIES} entries, and the suspects in it are chosen at
+ * random.
  */
 public final class GossipSection {
 
-    public static final int ENTRIES_LIMIT = 256;
-    private static final int ENTRIES_LEAST = 3;
+    public static final int MAX_ENTRIES = 256;
+    private static final int MIN_ENTRIES = 3;
 
     private final ClusterState state;
 
@@ -48,16 +48,16 @@ public final class GossipSection {
     /** The contested nodes. A Granary node must know them whenever it receives a vote or a pledge of this node. */
     List<GossipEntry> contested(@Nullable Node receiver) {
         List<GossipEntry> entries = new ArrayList<>();
-        if (receiver != null && receiver.newest != null) {
-            state.contested().stream().limit(ENTRIES_LIMIT).forEach(node -> entries.add(entry(node)));
+        if (receiver != null && receiver.lastStamp != null) {
+            state.contested().stream().limit(MAX_ENTRIES).forEach(node -> entries.add(entry(node)));
         }
         return entries;
     }
 
-    /** As {@link #contested}. A repeated vote names the candidate's whole shard again, although some contests may be settled by then. */
+    /** Like {@link #contested}. A repeated vote lists the candidate's whole shard again, although some contests may be resolved by then. */
     List<GossipEntry> beforeVote(@Nullable Node candidate) {
         List<GossipEntry> entries = contested(candidate);
-        if (candidate != null && candidate.newest != null) {
+        if (candidate != null && candidate.lastStamp != null) {
             for (Node node : state.nodes()) {
                 if (node != candidate && node.contestedEpoch == 0 && !node.ownsSlots() && node.shard().equals(candidate.shard())) {
                     entries.add(entry(node, state.currentEpoch()));
@@ -67,23 +67,23 @@ public final class GossipSection {
         return entries;
     }
 
-    /** As {@link #contested}, and gossip. */
+    /** The {@link #contested} nodes, plus normal gossip. */
     List<GossipEntry> full(@Nullable Node receiver) {
         List<GossipEntry> entries = contested(receiver);
-        addByLot(receiver, entries);
+        addRandom(receiver, entries);
         addSuspects(receiver, entries);
         return entries;
     }
 
-    private void addByLot(@Nullable Node receiver, List<GossipEntry> entries) {
+    private void addRandom(@Nullable Node receiver, List<GossipEntry> entries) {
         int known = state.nodes().size();
-        int wanted = Math.min(Math.max(known / 10, ENTRIES_LEAST), Math.min(known - 2, ENTRIES_LIMIT));
-        // Dead members may stay contested for good, and must leave room for news of the others.
-        int most = Math.max(wanted, Math.min(entries.size() + 1, ENTRIES_LIMIT));
+        int wanted = Math.min(Math.max(known / 10, MIN_ENTRIES), Math.min(known - 2, MAX_ENTRIES));
+        // Dead members may stay contested forever, and must leave space for gossip about the others.
+        int max = Math.max(wanted, Math.min(entries.size() + 1, MAX_ENTRIES));
         Set<Node> drawn = new HashSet<>();
-        for (int tries = wanted * 3; tries > 0 && entries.size() < most; tries--) {
+        for (int tries = wanted * 3; tries > 0 && entries.size() < max; tries--) {
             Node node = state.randomNode();
-            if (worthTelling(node, receiver) && !node.is(NodeFlag.PFAIL) && drawn.add(node)) {
+            if (isGossipCandidate(node, receiver) && !node.is(NodeFlag.PFAIL) && drawn.add(node)) {
                 entries.add(entry(node));
             }
         }
@@ -92,7 +92,7 @@ public final class GossipSection {
     private void addSuspects(@Nullable Node receiver, List<GossipEntry> entries) {
         int known = state.nodes().size();
         int first = state.random.nextInt(known);
-        for (int i = 0; i < known && entries.size() < ENTRIES_LIMIT; i++) {
+        for (int i = 0; i < known && entries.size() < MAX_ENTRIES; i++) {
             Node node = state.nodes().get((first + i) % known);
             if (node.is(NodeFlag.PFAIL) && node != receiver && !node.is(NodeFlag.HANDSHAKE)) {
                 entries.add(entry(node));
@@ -100,7 +100,7 @@ public final class GossipSection {
         }
     }
 
-    private boolean worthTelling(Node node, @Nullable Node receiver) {
+    private boolean isGossipCandidate(Node node, @Nullable Node receiver) {
         return node != state.myself
                 && node != receiver
                 && !node.is(NodeFlag.HANDSHAKE)

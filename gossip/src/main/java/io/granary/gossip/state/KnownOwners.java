@@ -11,22 +11,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * How two nodes find out which owners of slots only one of them knows, without sending their tables to each other.
+ * Anti-entropy for slot owners: two nodes find the owners that only one of them knows, without exchanging their tables.
  *
- * <p>THE DANGER. Each node counts a majority among the voters that it knows. If it has missed two changes of that set, its majority may
- * have no member in common with that of another node. And a decision that a majority has stored is forgotten when these voters leave,
- * unless the remaining and the new voters learn it.
+ * <p>PROBLEM. Each node counts a majority among the voters that it knows. If it has missed two changes of that set, its majority may not
+ * intersect that of another node. Also, a decision that a majority has stored is lost when these voters leave, unless the remaining and the
+ * new voters learn it.
  *
- * <p>THE RULE. A question to a voter has a digest of the shards that vote. If the voter knows other shards, it neither pledges nor
- * confirms. The node then asks again, with a fingerprint of each claim that it knows. The voter sends an UPDATE for each other claim before
- * it answers. So the node counts the answer only when it knows what the voter knows. A candidate always sends its fingerprints, and so do
- * a primary whose claim changes the set of voters, and a node that may have started from an older file.
+ * <p>RULE. A request to a voter contains a digest of the shards that vote. If the voter's digest differs, it neither pledges nor confirms.
+ * The node then repeats the request with a fingerprint of each claim that it knows, and the voter sends an UPDATE for each other claim
+ * before it replies. The node thus counts the reply only when it knows what the voter knows. A candidate always sends its fingerprints. So
+ * do a primary whose claim changes the set of voters, and a node that may have started from an outdated file.
  *
  * <p>Digests and fingerprints are part of the protocol: all releases must compute the same ones.
  */
 public final class KnownOwners {
-    /** In a cluster with more primaries, it is too much traffic if each voter tells a node the slots of all of them. */
-    public static final int ALL_TOLD_MOST = 25;
+    /** With more primaries than this, it is too much traffic for each voter to send a node the slots of all of them. */
+    public static final int FULL_EXCHANGE_MAX_OWNERS = 25;
 
     private static final long ODD_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
@@ -39,24 +39,24 @@ public final class KnownOwners {
         this.state = state;
     }
 
-    /** What a ping to a node says about the owners. {@code sure}: the ping asks for a confirmation. */
-    List<PingExtension> ofPing(Node receiver, boolean sure) {
+    /** The extensions about slot owners for a ping. {@code confirming} says whether the ping requests a confirmation. */
+    List<PingExtension> ofPing(Node receiver, boolean confirming) {
         boolean wantsPledge = state.voters.includes(receiver) && state.myself.ownsSlots();
-        if (!receiver.comparesOwners || (!sure && !state.data.recalls() && !wantsPledge)) {
+        if (!receiver.comparesOwners || (!confirming && !state.data.isRecovering() && !wantsPledge)) {
             return List.of();
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
-        boolean needsAnswer = sure || state.downReason.isEmpty() || state.ownerCount() <= ALL_TOLD_MOST;
-        boolean compares = state.data.recalls() || (sure && state.changesVoters()) || (needsAnswer && knowsOtherVoters(receiver));
+        boolean needsReply = confirming || state.downReason.isEmpty() || state.ownerCount() <= FULL_EXCHANGE_MAX_OWNERS;
+        boolean compares = state.data.isRecovering() || (confirming && state.changesVoters()) || (needsReply && knowsOtherVoters(receiver));
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 
-    /** What the answer to a ping says about the owners. {@code sure}: the answer is a confirmation. */
-    List<PingExtension> ofAnswer(BusMessage.Heartbeat ping, boolean sure) {
+    /** The extensions about slot owners for the reply to a ping. {@code confirming} says whether the reply is a confirmation. */
+    List<PingExtension> ofReply(BusMessage.Heartbeat ping, boolean confirming) {
         if (ping.extension(PingExtension.VotingShards.class) == null) {
             return List.of();
         }
-        boolean compares = sure && ping.extension(PingExtension.KnownClaims.class) != null;
+        boolean compares = confirming && ping.extension(PingExtension.KnownClaims.class) != null;
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 
@@ -87,51 +87,51 @@ public final class KnownOwners {
         return Stream.concat(fence > 0 ? Stream.of(new PingExtension.Fence(fence)) : Stream.empty(), state.records.all().stream());
     }
 
-    /** As {@link #takeUntold}, for the in-sync records and their fence. */
-    List<PingExtension> takeUntoldRecords(Link link, PingExtension.KnownClaims ofPeer) {
-        if (!state.records.areToldTo(link.node)) {
+    /** Like {@link #takeUnsent}, for the in-sync records and their fence. */
+    List<PingExtension> takeUnsentRecords(Link link, PingExtension.KnownClaims ofPeer) {
+        if (!state.records.areSentTo(link.node)) {
             return List.of();
         }
         Set<Long> known = new HashSet<>(ofPeer.fingerprints());
         List<PingExtension> unknown = recordsAndFence().filter(each -> !known.contains(fingerprint(each))).toList();
-        List<PingExtension> untold = unknown.stream().filter(each -> !link.toldRecords.contains(each)).toList();
-        link.toldRecords = Set.copyOf(unknown);
-        return untold;
+        List<PingExtension> unsent = unknown.stream().filter(each -> !link.sentRecords.contains(each)).toList();
+        link.sentRecords = Set.copyOf(unknown);
+        return unsent;
     }
 
     /**
-     * The owners whose claims the peer of a link does not know. The caller must tell them, because each claim is returned only once for a
-     * link: the peer may know a better one, and would get the old one with each answer.
+     * The owners whose claims the peer of a link does not know. The caller must send them, because each claim is returned only once per
+     * link: the peer may know a newer one, and would otherwise get the old one with each reply.
      */
-    List<Node> takeUntold(Link link, PingExtension.KnownClaims ofPeer) {
+    List<Node> takeUnsent(Link link, PingExtension.KnownClaims ofPeer) {
         Set<Long> known = new HashSet<>(ofPeer.fingerprints());
         SlotSet abandoned = state.abandoned();
         Set<Long> unknown = new HashSet<>();
-        List<Node> untold = new ArrayList<>();
-        state.owners().stream().filter(owner -> owner != link.node && mayBeTold(owner)).forEach(owner -> {
+        List<Node> unsent = new ArrayList<>();
+        state.owners().stream().filter(owner -> owner != link.node && isPublishable(owner)).forEach(owner -> {
             long claim = fingerprint(owner, abandoned);
-            if (!known.contains(claim) && unknown.add(claim) && !link.toldClaims.contains(claim)) {
-                untold.add(owner);
+            if (!known.contains(claim) && unknown.add(claim) && !link.sentClaims.contains(claim)) {
+                unsent.add(owner);
             }
         });
-        link.toldClaims = unknown;
-        return untold;
+        link.sentClaims = unknown;
+        return unsent;
     }
 
-    private boolean mayBeTold(Node owner) {
-        return owner != state.myself || (owner.configEpoch() == state.storedConfigEpoch && state.failover.succeeded == null);
+    private boolean isPublishable(Node owner) {
+        return owner != state.myself || (owner.configEpoch() == state.storedConfigEpoch && state.failover.replacedPrimary == null);
     }
 
     private long fingerprint(Node owner, SlotSet abandoned) {
         long[] hash = {mix(mix(0, owner.id.hex().hashCode()), owner.configEpoch())};
-        SlotSet unclaimed = owner == state.myself ? state.handOver.untold.plus(state.open.unstored) : abandoned;
+        SlotSet unclaimed = owner == state.myself ? state.handOver.unannounced.plus(state.open.unstored) : abandoned;
         owner.slots().minus(unclaimed).forEachRange((first, end) -> hash[0] = mix(mix(hash[0], first), end));
         return hash[0];
     }
 
-    private static long fingerprint(PingExtension told) {
-        return told instanceof InSyncRecord record ? mix(mix(mix(1, record.shard().hashCode()), record.term()), record.version())
-                : mix(2, ((PingExtension.Fence) told).term());
+    private static long fingerprint(PingExtension extension) {
+        return extension instanceof InSyncRecord record ? mix(mix(mix(1, record.shard().hashCode()), record.term()), record.version())
+                : mix(2, ((PingExtension.Fence) extension).term());
     }
 
     private static long mix(long hash, long value) {

@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest {@link InSyncRecord} of each shard that this node has heard of. Every node keeps all of them, since it may become a voter.
+ * The latest known {@link InSyncRecord} of each shard. Every node keeps all of them, because it may become a voter.
  *
- * <p>THE FENCE is the first term whose records are valid. It travels with the records, so a node that was away cannot bring a void one
+ * <p>THE FENCE is the first term whose records are valid. It is sent with the records, so a node that was down cannot bring a void record
  * back. A node raises it when it starts from a nodes file without records, because Redis or an old release may have dropped them. Release
- * 0.6 also raises it before it serves without a record, and with each message of Redis or Valkey.
+ * 0.6 also raises it before it serves without a record, and with each message from Redis or Valkey.
  */
 public final class KnownRecords {
 
@@ -29,7 +29,7 @@ public final class KnownRecords {
     public enum Support {
         /** Redis and Valkey store none. */
         NONE,
-        /** Release 0.6 voids all of them beside Redis and Valkey. */
+        /** Release 0.6 voids all records in a cluster with Redis or Valkey. */
         PURE_CLUSTERS,
         FULL;
 
@@ -41,7 +41,7 @@ public final class KnownRecords {
     /** A record may arrive before the nodes of its shard are known. It is kept for this time without any. */
     private static final long ORPHAN_MS = 600_000;
 
-    /** With so many records, this node accepts none of unknown shards. The fingerprints of all must fit into one heartbeat. */
+    /** With this many records, this node accepts none of unknown shards. The fingerprints of all must fit into one heartbeat. */
     private static final int RECORDS_MAX = 4096;
 
     private final ClusterState state;
@@ -49,7 +49,7 @@ public final class KnownRecords {
     private final Map<String, Long> orphanedMs = new HashMap<>();
     private long fence;
 
-    /** The save that has the fence. */
+    /** The generation of the save that contains the fence. */
     private long voidedFrom;
     private boolean used;
 
@@ -57,7 +57,7 @@ public final class KnownRecords {
         this.state = state;
     }
 
-    /** Whether a node of this cluster has had a write quorum. Otherwise neither messages nor the nodes file say anything of records. */
+    /** Whether a node of this cluster has had a write quorum. Otherwise neither messages nor the nodes file mention records. */
     public boolean areUsed() {
         return used || state.settings.replicas().writeQuorum();
     }
@@ -68,12 +68,12 @@ public final class KnownRecords {
         return record == null || record.isClosed() ? null : record;
     }
 
-    /** As {@link #of}, for the shard of this node. */
+    /** Like {@link #of}, for the shard of this node. */
     public @Nullable InSyncRecord own() {
         return of(state.myself.shard());
     }
 
-    /** As {@link #of}, but it may be closed. */
+    /** Like {@link #of}, but the record may be closed. */
     public @Nullable InSyncRecord latest(String shard) {
         return records.get(shard);
     }
@@ -96,9 +96,9 @@ public final class KnownRecords {
         return fence;
     }
 
-    public void learn(PingExtension.Fence told) {
+    public void learn(PingExtension.Fence received) {
         used = true;
-        raiseFence(told.term());
+        raiseFence(received.term());
     }
 
     /** Whether a member voids each new term at once. */
@@ -106,7 +106,7 @@ public final class KnownRecords {
         return state.nodes().stream().anyMatch(node -> node.recordSupport == Support.PURE_CLUSTERS) && state.hasForeignMember();
     }
 
-    /** Voids the records of all terms that this node has heard of. */
+    /** Voids the records of all terms that this node has seen. */
     public void voidAll() {
         raiseFence(state.currentEpoch() + 1);
     }
@@ -134,8 +134,9 @@ public final class KnownRecords {
     public void dropOrphans() {
         Set<String> orphans = new HashSet<>(records.keySet());
         state.nodes().forEach(node -> orphans.remove(node.shard()));
-        // the shard ID of a node that was never heard is a placeholder
-        records.values().stream().filter(record -> orphans.contains(record.shard()) && record.members().stream().anyMatch(this::isUnheard))
+        // the shard ID of a node that has sent no message is a placeholder
+        records.values().stream().filter(record -> orphans.contains(record.shard())
+                && record.members().stream().anyMatch(this::hasNotReported))
                 .forEach(record -> orphans.remove(record.shard()));
         orphanedMs.keySet().retainAll(orphans);
         for (String shard : orphans) {
@@ -145,12 +146,12 @@ public final class KnownRecords {
         }
     }
 
-    private boolean isUnheard(NodeId id) {
+    private boolean hasNotReported(NodeId id) {
         Node node = state.node(id);
         return node != null && node.copy == null;
     }
 
-    /** This node has left its cluster. */
+    /** Called when this node has left its cluster. */
     public void clear() {
         records.clear();
         fence = 0;
@@ -159,50 +160,51 @@ public final class KnownRecords {
 
     // -- messages
 
-    boolean areToldTo(@Nullable Node receiver) {
-        return areUsed() && receiver != null && receiver.newest != null && receiver.recordSupport != Support.NONE;
+    boolean areSentTo(@Nullable Node receiver) {
+        return areUsed() && receiver != null && receiver.lastStamp != null && receiver.recordSupport != Support.NONE;
     }
 
-    /** The extensions of a heartbeat. {@code withRecords}: also the records of the sender's and the receiver's shard. */
-    List<PingExtension> toldTo(@Nullable Node receiver, boolean withRecords) {
-        if (receiver == null || !areToldTo(receiver)) {
+    /** The extensions for a heartbeat. With {@code withRecords}, they include the records of the sender's and the receiver's shard. */
+    List<PingExtension> extensionsFor(@Nullable Node receiver, boolean withRecords) {
+        if (receiver == null || !areSentTo(receiver)) {
             return List.of();
         }
-        List<PingExtension> told = new ArrayList<>(List.of(new PingExtension.Fence(fence)));
-        told.add(new PingExtension.Copy(state.myself.shard(), state.data.position(), intact(state.myself)));
+        List<PingExtension> extensions = new ArrayList<>(List.of(new PingExtension.Fence(fence)));
+        extensions.add(new PingExtension.Copy(state.myself.shard(), state.data.position(), intact(state.myself)));
         if (withRecords) {
-            Stream.of(state.myself.shard(), receiver.shard()).distinct().map(records::get).filter(Objects::nonNull).forEach(told::add);
+            Stream.of(state.myself.shard(), receiver.shard()).distinct().map(records::get).filter(Objects::nonNull)
+                    .forEach(extensions::add);
         }
-        return told;
+        return extensions;
     }
 
     // -- the copies
 
-    /** What a node has said of its copy of this node's shard. */
+    /** What a node has reported about its copy of this node's shard. */
     public Intact intact(Node node) {
         return node.copy != null && node.copy.shard().equals(state.myself.shard()) ? node.copy.intact() : Intact.NO;
     }
 
-    /** Whether two nodes have told their positions in a shard with a record. The offsets in their headers do not matter then. */
-    public boolean ranks(Node node, Node other) {
+    /** Whether two nodes have reported their log positions in a shard with a record. The offsets in their headers are irrelevant then. */
+    public boolean havePositions(Node node, Node other) {
         return node.copy != null && other.copy != null && node.copy.shard().equals(other.copy.shard()) && of(node.copy.shard()) != null;
     }
 
     /** Whether a node may have acknowledged writes that the other one lacks. */
     public boolean hasMore(Node node, Node other) {
-        return node.copy != null && other.copy != null && ranks(node, other) ? node.copy.position().isAfter(other.copy.position())
+        return node.copy != null && other.copy != null && havePositions(node, other) ? node.copy.position().isAfter(other.copy.position())
                 : node.hasMoreThan(other);
     }
 
     /**
-     * Whether the log of this replica has a later term than its primary. A winner begins its term before its nodes file says so, and may
-     * crash in between. Its log outranks all further writes of the old term, so its election must not count as lost.
+     * Whether the log of this replica has a later term than its primary. A winner starts its term before its nodes file says so, and may
+     * crash in between. Its log supersedes all further writes of the old term, so its election must not count as lost.
      */
     boolean hasUnclaimedTerm() {
         InSyncRecord record = state.myself.isReplica() ? own() : null;
         Node primary = state.myself.primary;
         // a reserved term is in neither the record nor the config epoch at first
-        long toldTerm = primary == null || primary.copy == null ? 0 : primary.copy.position().term();
-        return record != null && state.data.position().term() > Math.max(Math.max(record.term(), toldTerm), state.myConfigEpoch());
+        long primaryTerm = primary == null || primary.copy == null ? 0 : primary.copy.position().term();
+        return record != null && state.data.position().term() > Math.max(Math.max(record.term(), primaryTerm), state.myConfigEpoch());
     }
 }

@@ -13,10 +13,10 @@ public final class Link {
     public final boolean inbound;
     public final long createdMs;
 
-    /** The address at the other end; of an inbound link the one that it came from. */
+    /** The address of the peer; for an inbound link, its source address. */
     public final String peerIp;
 
-    /** The address at our end, empty until the connection stands. */
+    /** The local address; empty until the connection is established. */
     public String localIp;
 
     /** The node at the other end; null while the peer has not identified itself. */
@@ -24,33 +24,30 @@ public final class Link {
 
     public boolean up;
 
-    /** Whether the peer was told on this link that this node has failed. */
-    boolean toldFailure;
+    /** Whether this node has sent a FAIL about itself on this link. */
+    boolean sentFailure;
 
-    /**
-     * Whether the peer has said on this link that it reads short headers. The peer's next link may belong to another process,
-     * which may not.
-     */
+    /** Whether the peer has advertised on this link that it reads short headers. Its next link may belong to a process that does not. */
     public boolean readsShortHeaders;
 
     /** The number of this link in the order of creation. It shows which of two links belongs to the newer process of a peer. */
     public long order;
 
-    /** The claims that the peer knew when it last asked for a vote on this link; null if it has not told them. */
+    /** The claims that the peer knew when it last requested a vote on this link; null if it has not sent them. */
     public PingExtension.@Nullable KnownClaims claimsOfCandidate;
 
-    /** The fingerprints of the claims that the peer was told on this link, and has not named as known since. */
-    Set<Long> toldClaims = Set.of();
+    /** The fingerprints of the claims that were sent on this link, and that the peer has not listed as known since. */
+    Set<Long> sentClaims = Set.of();
 
     /** The same for the in-sync records and their fence. */
-    Set<PingExtension> toldRecords = Set.of();
+    Set<PingExtension> sentRecords = Set.of();
 
     /** The sequence number of the last message with such a claim. */
-    public long toldSequence;
-    /** The latest version of the list of voters that the peer has told on this link. */
+    public long lastUpdateSequence;
+    /** The latest version of the voter list that the peer has sent on this link. */
     public long votersVersion;
 
-    /** How views show it. */
+    /** The cached view of this link. */
     public @Nullable LinkView view;
 
     public Link(long number, boolean inbound, long createdMs, String peerIp, String localIp) {
@@ -61,14 +58,14 @@ public final class Link {
         this.localIp = localIp;
     }
 
-    /** The node at the other end. It is known on every link that this node has made. */
+    /** The node at the other end, which is always known for an outbound link. */
     public Node peer() {
         return Objects.requireNonNull(node);
     }
 
-    /** The peer is told each claim that it does not know once more. */
-    public void forgetToldClaims() {
-        toldRecords = Set.of();
-        toldClaims = Set.of();
+    /** Makes this node resend each claim that the peer does not know. */
+    public void resetSentClaims() {
+        sentRecords = Set.of();
+        sentClaims = Set.of();
     }
 }

@@ -5,12 +5,11 @@ import io.granary.slots.SlotSet;
 import java.util.BitSet;
 
 /**
- * Slots of this node's shard that another node has taken, and whose keys must therefore be deleted.
+ * The slots of this node's shard that another node has taken, and whose keys must therefore be deleted.
  *
- * <p>If the new owner belongs to this node's own shard, the keys are not deleted at once: this primary has been replaced
- * and is about to follow its successor, though it may hear of the last of its slots a little later. Replication then
- * replaces the data. Deletions would be writes that no other node has. So this node would seem to have more data than its
- * siblings, and the next election could choose it, with no data.
+ * <p>If the new owner belongs to this node's own shard, the keys are not deleted at once: this primary has been replaced and is about to
+ * follow its successor, although it may learn of its last slots a little later. Replication then replaces the data. The deletions would be
+ * writes that no other node has. This node would appear to be ahead of its siblings, and could win the next election without any data.
  */
 final class LostSlots {
 
@@ -23,7 +22,7 @@ final class LostSlots {
 
     private long succeededMs;
 
-    /** Keys of these slots are to be deleted here. */
+    /** Schedules the deletion of the keys of these slots. */
     void add(SlotSet slots) {
         lost.or(slots.toBitSet());
     }
@@ -43,8 +42,8 @@ final class LostSlots {
         return taken;
     }
 
-    /** This node owns these slots now, so it keeps their keys. */
-    void foundHere(SlotSet slots) {
+    /** Keeps the keys of these slots, which this node owns again. */
+    void regained(SlotSet slots) {
         lost.andNot(slots.toBitSet());
         succeeded.andNot(slots.toBitSet());
     }
@@ -58,7 +57,7 @@ final class LostSlots {
     /** The slots whose keys are to be deleted now. */
     int[] take() {
         if (lost.isEmpty()) {
-            // the usual case, with each input of the machine
+            // the usual case, after almost every input
             return NONE;
         }
         int[] slots = lost.stream().toArray();

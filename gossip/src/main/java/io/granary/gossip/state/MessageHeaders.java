@@ -5,12 +5,12 @@ import io.granary.gossip.GossipSettings;
 import io.granary.gossip.NodeFlag;
 import io.granary.slots.SlotSet;
 
-/** What every message says about this node: its name, role, epochs, offset and slots. */
+/** Builds the header of each outgoing message: this node's ID, role, epochs, offset and slots. */
 final class MessageHeaders {
 
     private final ClusterState state;
 
-    /** A random number of this process. */
+    /** The boot ID: a random number that identifies this process. */
     private final long boot;
 
     private long sequence;
@@ -20,25 +20,22 @@ final class MessageHeaders {
         this.boot = state.random.nextLong();
     }
 
-    /** How many messages this process has numbered. */
+    /** The sequence number of this process's last message. */
     long sequence() {
         return sequence;
     }
 
-    /** The slots that this node may tell others a node owns. Slots that the owner has stopped claiming are left out. */
+    /** The slots that this node may advertise for an owner, which excludes those that the owner has stopped claiming. */
     SlotSet claimsOf(Node owner) {
         SlotSet claimed = owner.slots().minus(state.abandoned());
-        return owner == state.myself ? claimed.minus(state.handOver.untold).minus(state.open.unstored) : claimed;
+        return owner == state.myself ? claimed.minus(state.handOver.unannounced).minus(state.open.unstored) : claimed;
     }
 
     BusHeader next() {
         return next(0);
     }
 
-    /**
-     * The header of a message that is sent only when the present state is on disk. So it may contain an epoch that is not
-     * stored yet.
-     */
+    /** The header of a message that is sent only when the current state is on disk, so it may contain an epoch that is not stored yet. */
     BusHeader nextAfterSave(int messageFlags) {
         BusHeader header = next(messageFlags);
         return header.isPrimary() ? header.with(state.myself.configEpoch()) : header;
@@ -47,11 +44,11 @@ final class MessageHeaders {
     private BusHeader next(int messageFlags) {
         Node me = state.myself;
         boolean paused = state.failover.pausedOffset >= 0;
-        // Until its election is on disk, a new primary continues to speak as the replica that it was.
-        Node succeeded = state.failover.succeeded;
-        boolean silent = succeeded != null;
-        Node primary = silent ? succeeded : me.primary;
-        Node claimant = primary == null || silent ? me : primary;
+        // Until its election is on disk, a new primary still describes itself as a replica.
+        Node succeeded = state.failover.replacedPrimary;
+        boolean unpublished = succeeded != null;
+        Node primary = unpublished ? succeeded : me.primary;
+        Node claimant = primary == null || unpublished ? me : primary;
         GossipSettings settings = state.settings;
         sequence++;
         return new BusHeader(
@@ -65,22 +62,23 @@ final class MessageHeaders {
                 settings.tlsCluster() ? settings.tlsPort() : settings.port(),
                 settings.tlsCluster() ? settings.port() : settings.tlsPort(),
                 settings.busPort(),
-                BusHeader.READS_SHORT_HEADERS | (silent
+                BusHeader.READS_SHORT_HEADERS | (unpublished
                         ? NodeFlag.bits(me.flags) ^ NodeFlag.PRIMARY.bit() ^ NodeFlag.REPLICA.bit() : NodeFlag.bits(me.flags)),
                 state.downReason.isEmpty(),
-                messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
-                        | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECALLS)
+                messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.SENDS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
+                        | (state.data.nodesFile() == RecoveryState.NodesFileState.TRUSTED ? 0 : BusHeader.RECOVERING)
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0)
                         | BusHeader.COUNTS_NAMED_VOTERS | BusHeader.STORES_RECORDS | (me.witness ? BusHeader.WITNESS : 0)
                         | BusHeader.KEEPS_RECORDS | (settings.promised() ? BusHeader.HAS_PROMISE : 0),
                 stamp(0, 0));
     }
 
-    /** The data for other Granary nodes in the message that was numbered last. */
-    BusHeader.Stamp stamp(long answered, int pledgeMs) {
-        // a node that would be a primary again after a crash is no bystander
-        boolean standing = state.failover.standing || state.failover.succeeded != null || !state.out.isStored(state.failover.demotedFrom)
+    /** The stamp for the message with the last sequence number. */
+    BusHeader.Stamp stamp(long replyTo, int pledgeMs) {
+        // a node that would be a primary again after a crash is no follower
+        boolean campaigning = state.failover.campaigning || state.failover.replacedPrimary != null
+                || !state.out.isStored(state.failover.demotedFrom)
                 || state.records.hasUnclaimedTerm();
-        return new BusHeader.Stamp(boot, sequence, answered, pledgeMs, standing, state.data.isBehind(), false, state.myself.historyEpoch);
+        return new BusHeader.Stamp(boot, sequence, replyTo, pledgeMs, campaigning, state.data.isBehind(), false, state.myself.historyEpoch);
     }
 }

@@ -19,10 +19,10 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What this node says on the bus: heartbeats, failures, claims of slots, and requests for votes and their answers. */
+/** Builds and sends this node's bus messages: heartbeats, failure reports, slot claims, vote requests and votes. */
 public final class Messages {
 
-    /** So many records fit into the extensions of one heartbeat, even if each shard has 90 nodes. */
+    /** This many records fit into the extensions of one heartbeat, even if each shard has 90 nodes. */
     private static final int RECORDS_PER_MESSAGE = 8;
 
     private final ClusterState state;
@@ -63,42 +63,40 @@ public final class Messages {
 
     public void ping(Link link) {
         link.peer().pingSentMs = state.nowMs;
-        ask(link, true);
+        sendPing(link, true);
     }
 
-    /** Sends a ping although an earlier one may be unanswered. The silence of the node is still measured from the earlier one. */
-    public void inquire(Link link) {
-        inquire(link, true);
+    /** Sends a ping although an earlier one may be pending. The silence of the node is still measured from the earlier one. */
+    public void probe(Link link) {
+        probe(link, true);
     }
 
-    /** As {@link #inquire(Link)}; {@code gossips} says whether the ping contains gossip about other nodes. */
-    public void inquire(Link link, boolean gossips) {
+    /** Like {@link #probe(Link)}. {@code gossips} says whether the ping contains gossip about other nodes. */
+    public void probe(Link link, boolean gossips) {
         Node node = link.peer();
         long openSinceMs = node.pingSentMs;
-        ask(link, gossips);
+        sendPing(link, gossips);
         node.pingSentMs = openSinceMs == 0 ? state.nowMs : openSinceMs;
     }
 
-    private void ask(Link link, boolean gossips) {
+    private void sendPing(Link link, boolean gossips) {
         Node node = link.peer();
         heartbeat(link, MessageType.PING, headers.next(), gossips, knownOwners.ofPing(node, false));
-        node.askedSequence = headers.sequence();
-        node.askedMs = state.nowMs;
+        node.pendingPingSequence = headers.sequence();
+        node.lastPingMs = state.nowMs;
         node.gossipedMs = gossips ? state.nowMs : node.gossipedMs;
     }
 
-    /** How many messages this process has numbered. */
+    /** The sequence number of this process's last message. */
     public long sequence() {
         return headers.sequence();
     }
 
-    /**
-     * Sends a ping that the receiver answers only when its present state is on disk. This does not affect the measured silence
-     * of the receiver.
-     */
-    public void askForConfirmation(Link link) {
+    /** Sends a ping to which the receiver replies only when its current state is on disk. It does not affect failure detection. */
+    public void requestConfirmation(Link link) {
         BusHeader header = headers.next();
-        heartbeat(link, MessageType.PING, header.with(header.requireStamp().asSure()), false, knownOwners.ofPing(link.peer(), true));
+        heartbeat(link, MessageType.PING, header.with(header.requireStamp().asConfirmation()), false,
+                knownOwners.ofPing(link.peer(), true));
     }
 
     public void meet(Link link) {
@@ -108,39 +106,39 @@ public final class Messages {
     // -- pongs
 
     /**
-     * Answers {@link #askForConfirmation}: this node agrees with all claims in the ping. The answer waits until that is on
-     * disk, so that it still holds after a restart.
+     * Replies to {@link #requestConfirmation}: this node agrees with all claims in the ping. The reply waits until they are on disk, so
+     * that it still holds after a restart.
      */
-    public void confirmation(Link link, BusMessage.Heartbeat ping) {
+    public void sendConfirmation(Link link, BusMessage.Heartbeat ping) {
         state.out.saveAll();
         BusHeader header = headers.nextAfterSave(0);
         BusHeader.Stamp stamp = header.requireStamp();
-        BusHeader.Stamp sure = new BusHeader.Stamp(
-                stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
+        BusHeader.Stamp confirmed = new BusHeader.Stamp(
+                stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.campaigning(), stamp.behind(), true,
                 stamp.historyEpoch());
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
-                MessageType.PONG, header.with(sure), gossip.contested(link.node),
-                withDecisions(link.node, true, knownOwners.ofAnswer(ping, true))));
+                MessageType.PONG, header.with(confirmed), gossip.contested(link.node),
+                withDecisions(link.node, true, knownOwners.ofReply(ping, true))));
     }
 
     /**
-     * The answer to a ping. It contains gossip only if the ping did. A new node that knows no other node yet sends no
-     * gossip, and must receive some: it may wait long for a ping of its own, or be unable to receive pings.
+     * Replies to a ping, with gossip only if the ping had some. A new node that knows no other node yet sends no gossip, but must receive
+     * some: it may wait long for a ping, or be unable to receive pings.
      */
-    public void answer(Link link, Node asker, BusMessage.Heartbeat ping, int pledgeMs) {
-        BusHeader.Stamp asked = ping.header().stamp();
+    public void answer(Link link, Node requester, BusMessage.Heartbeat ping, int pledgeMs) {
+        BusHeader.Stamp pingStamp = ping.header().stamp();
         BusHeader header = headers.next();
-        // A node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
-        boolean provisional = !state.out.isStored(asker.storedFrom)
-                && ((asker.isPrimary() && !asker.ownsSlots()) || (!state.myself.ownsSlots() && isAloneInFile()));
-        if (asked != null && !provisional) {
-            header = header.with(headers.stamp(asked.sequence(), pledgeMs));
+        // A node repeats its MEET until a reply identifies its ping. It must not stop while a crash would make this node forget it.
+        boolean provisional = !state.out.isStored(requester.storedFrom)
+                && ((requester.isPrimary() && !requester.ownsSlots()) || (!state.myself.ownsSlots() && isAloneInFile()));
+        if (pingStamp != null && !provisional) {
+            header = header.with(headers.stamp(pingStamp.sequence(), pledgeMs));
         }
         reply(link, header, ping);
     }
 
-    /** As {@link #answer}, but the pong does not name the ping, so that the answer can still follow. */
-    public void signOfLife(Link link, BusMessage.Heartbeat ping) {
+    /** Like {@link #answer}, but the pong does not identify the ping, so that the real reply can still follow. */
+    public void interimPong(Link link, BusMessage.Heartbeat ping) {
         reply(link, headers.next(), ping);
     }
 
@@ -148,7 +146,7 @@ public final class Messages {
         boolean gossips = ping.header().stamp() == null
                 || ping.describesSender()
                 || ping.gossip().stream().anyMatch(entry -> entry.contestedEpoch() == 0);
-        heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofAnswer(ping, false));
+        heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofReply(ping, false));
     }
 
     private boolean isAloneInFile() {
@@ -160,13 +158,13 @@ public final class Messages {
         heartbeat(link, MessageType.PONG, headers.next(), true, List.of());
     }
 
-    /** The answer to a node that is unknown here but may know this node and wait for its names. */
-    public void introduce(Link link, BusHeader stranger) {
-        boolean tellsVoters = state.voters.list().version() > 0 && stranger.has(BusHeader.COUNTS_NAMED_VOTERS);
-        List<PingExtension> voters = !tellsVoters ? List.of()
+    /** Replies to an unknown node, which may know this node and be waiting for its names. */
+    public void introduce(Link link, BusHeader unknown) {
+        boolean sendsVoters = state.voters.list().version() > 0 && unknown.has(BusHeader.COUNTS_NAMED_VOTERS);
+        List<PingExtension> voters = !sendsVoters ? List.of()
                 : List.of(new PingExtension.KnownVoters(state.voters.list()), new VoterMessage(VoterMessage.Kind.STRANGER));
-        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS), voters);
-        if (stranger.stamp() != null) {
+        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, unknown.has(BusHeader.EXTENSIONS), voters);
+        if (unknown.stamp() != null) {
             sender.sendAnyway(link, pong);
         } else {
             sender.send(link, pong);
@@ -183,33 +181,33 @@ public final class Messages {
         }
     }
 
-    /** Clients of this node have subscribed to these keyspace events. Other Granary nodes are told at once. */
-    public void wantEvents(String names) {
-        extensions.wantEvents(names);
-        tellGranaryNodes();
+    /** Sets the keyspace events to which this node's clients are subscribed, and announces them to the other Granary nodes. */
+    public void subscribeEvents(String names) {
+        extensions.subscribeEvents(names);
+        broadcastToGranaryNodes();
     }
 
-    /** This node has another version of the shared document. Other Granary nodes are told at once. */
+    /** Sets this node's version of the shared document, and announces it to the other Granary nodes. */
     public void sharedVersion(String version) {
         extensions.sharedVersion(version);
-        tellGranaryNodes();
+        broadcastToGranaryNodes();
     }
 
     /** Sends a pong to all other Granary nodes at once, because something has changed that only they understand. */
-    public void tellGranaryNodes() {
+    public void broadcastToGranaryNodes() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
-            if (link != null && node.newest != null) {
+            if (link != null && node.lastStamp != null) {
                 pong(link);
             }
         }
     }
 
     /**
-     * Answers redis-server and Valkey nodes that may have pinged this node while it was behind and did not answer them. They
-     * send no new ping before they have an answer.
+     * Replies to Redis and Valkey nodes whose pings this node may have ignored while it was behind. They send no new ping until they have a
+     * reply.
      */
-    public void endSilence() {
+    public void replyToForeignNodes() {
         for (Node node : state.nodes()) {
             if (node.inbound != null && BusSender.isForeign(node.inbound)) {
                 pong(node.inbound);
@@ -217,37 +215,37 @@ public final class Messages {
         }
     }
 
-    private void heartbeat(Link link, MessageType type, BusHeader header, boolean gossips, List<PingExtension> further) {
+    private void heartbeat(Link link, MessageType type, BusHeader header, boolean gossips, List<PingExtension> extra) {
         sender.send(link, heartbeat(link, type, header, gossips, link.node != null && link.node.readsExtensions,
-                withDecisions(link.node, gossips || header.requireStamp().sure(), further)));
+                withDecisions(link.node, gossips || header.requireStamp().confirmation(), extra)));
     }
 
     private BusMessage.Heartbeat heartbeat(
-            Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions, List<PingExtension> further) {
+            Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions, List<PingExtension> extra) {
         List<GossipEntry> entries = gossips ? gossip.full(link.node) : gossip.contested(link.node);
-        extensions.awaitedBy(link.node).stream().limit(GossipSection.ENTRIES_LIMIT - entries.size()).map(gossip::entry)
+        extensions.awaitedBy(link.node).stream().limit(GossipSection.MAX_ENTRIES - entries.size()).map(gossip::entry)
                 .forEach(entries::add);
-        // a node that is asked to confirm a grant has to know the grant
-        boolean granting = header.requireStamp().sure() && !state.handOver.granting.isEmpty();
+        // a node that is asked to confirm a grant must know the grant
+        boolean granting = header.requireStamp().confirmation() && !state.handOver.granting.isEmpty();
         boolean names = readsExtensions && (gossips || BusSender.isForeign(link));
-        boolean insider = state.handOver.toldReplicas && link.node != null && link.node.primary == state.myself;
+        boolean ownReplica = state.handOver.announcedToReplicas && link.node != null && link.node.primary == state.myself;
         return new BusMessage.Heartbeat(
                 type,
-                insider ? header.with(state.myself.slots()) : header,
+                ownReplica ? header.with(state.myself.slots()) : header,
                 entries,
                 names || granting || extensions.comparesData(link)
-                        ? Stream.concat(extensions.of(link).stream(), further.stream()).toList() : further);
+                        ? Stream.concat(extensions.of(link).stream(), extra.stream()).toList() : extra);
     }
 
-    /** Adds the list of voters, and {@link KnownRecords#toldTo}. */
+    /** Adds the voter list, and {@link KnownRecords#extensionsFor}. */
     private List<PingExtension> withDecisions(@Nullable Node receiver, boolean withRecords, List<PingExtension> others) {
-        List<PingExtension> told = state.records.toldTo(receiver, withRecords);
-        return withVoters(receiver, told.isEmpty() ? others : Stream.concat(others.stream(), told.stream()).toList());
+        List<PingExtension> included = state.records.extensionsFor(receiver, withRecords);
+        return withVoters(receiver, included.isEmpty() ? others : Stream.concat(others.stream(), included.stream()).toList());
     }
 
     // -- failures
 
-    /** Sends gossip about some nodes at once, for example because this node suspects them, or awaits their answers. */
+    /** Sends gossip about some nodes at once, for example because this node suspects them, or waits for their replies. */
     public void report(Link link, List<Node> nodes) {
         List<GossipEntry> entries = nodes.stream().map(gossip::entry).toList();
         boolean names = link.peer().readsExtensions && BusSender.isForeign(link);
@@ -257,11 +255,11 @@ public final class Messages {
 
     public void broadcastFail(Node failed) {
         for (Node node : state.nodes()) {
-            tellFail(node, failed);
+            sendFail(node, failed);
         }
     }
 
-    public void tellFail(Node receiver, Node failed) {
+    public void sendFail(Node receiver, Node failed) {
         Link link = BusSender.linkTo(receiver);
         if (link != null) {
             sender.send(link, new BusMessage.Fail(headers.next(), failed.id));
@@ -269,14 +267,14 @@ public final class Messages {
     }
 
     /**
-     * Tells redis-server and Valkey nodes that this node has failed. They do not understand that it has lost data, and would
-     * notice its silence only after a node timeout. Each peer is told once per connection.
+     * Sends Redis and Valkey nodes a FAIL about this node, once per connection. They do not understand that it has lost data, and would
+     * notice its silence only after a node timeout.
      */
-    public void admitFailure() {
+    public void announceOwnFailure() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
-            if (link != null && node.isForeign() && !link.toldFailure) {
-                link.toldFailure = true;
+            if (link != null && node.isForeign() && !link.sentFailure) {
+                link.sentFailure = true;
                 sender.sendAnyway(link, new BusMessage.Fail(headers.next(), state.myself.id));
             }
         }
@@ -284,81 +282,81 @@ public final class Messages {
 
     // -- claims of slots
 
-    /** The slots of a node that others may be told of: without those that it has given up itself. */
+    /** The slots that may be advertised for a node, which excludes those that it has stopped claiming. */
     public SlotSet claimsOf(Node owner) {
         return headers.claimsOf(owner);
     }
 
     /**
-     * Tells all nodes at once which slots this node claims now. Voters get a ping instead of a pong, because a new primary
-     * acknowledges no write before they have answered.
+     * Announces this node's claims to all nodes at once. Voters get a ping instead of a pong, because a new primary acknowledges no write
+     * before they have replied.
      */
     public void broadcastClaims() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
             if (link != null && state.voters.includes(node) && state.myself.ownsSlots()) {
-                inquire(link);
+                probe(link);
             } else if (link != null) {
                 pong(link);
             }
         }
     }
 
-    /** Tells a node who owns slots that it believes to be its own. */
+    /** Sends an UPDATE with the claim of an owner. */
     public void update(Link link, Node owner) {
         if (!owner.claimOnlyAnnounced) {
             sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch(), owner.id, claimsOf(owner)));
         }
     }
 
-    /** Tells a node the claims and the in-sync records that it does not know. Returns whether there were any. */
-    public boolean tellOwners(Link link, PingExtension.KnownClaims known) {
-        List<Node> owners = knownOwners.takeUntold(link, known);
+    /** Sends a node the claims and in-sync records that it does not know. Returns whether there were any. */
+    public boolean sendOwners(Link link, PingExtension.KnownClaims known) {
+        List<Node> owners = knownOwners.takeUnsent(link, known);
         // a node ignores an UPDATE about a node that it does not know
-        owners.stream().filter(owner -> owner != state.myself).gather(Gatherers.windowFixed(GossipSection.ENTRIES_LIMIT))
+        owners.stream().filter(owner -> owner != state.myself).gather(Gatherers.windowFixed(GossipSection.MAX_ENTRIES))
                 .forEach(some -> report(link, some));
         for (Node owner : owners) {
             update(link, owner);
-            link.toldSequence = headers.sequence();
+            link.lastUpdateSequence = headers.sequence();
         }
-        List<PingExtension> records = knownOwners.takeUntoldRecords(link, known);
+        List<PingExtension> records = knownOwners.takeUnsentRecords(link, known);
         records.stream().gather(Gatherers.windowFixed(RECORDS_PER_MESSAGE)).forEach(some -> {
             sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), some));
-            link.toldSequence = headers.sequence();
+            link.lastUpdateSequence = headers.sequence();
         });
         return !owners.isEmpty() || !records.isEmpty();
     }
 
-    /** Tells a node its own claim. */
+    /** Sends a recovering node its own claim. */
     public void returnClaim(Link link, Node owner) {
         PingExtension claim = new PingExtension.ReturnedClaim(owner.shard(), owner.configEpoch(), claimsOf(owner));
         sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), List.of(claim)));
     }
 
-    /** Tells a node some grants at once, if there are any. */
-    public void tellGrants(Link link, List<SlotGrant> grants) {
+    /** Sends a node these grants at once, if there are any. */
+    public void sendGrants(Link link, List<SlotGrant> grants) {
         if (!grants.isEmpty()) {
             sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), withGrants(link, grants)));
         }
     }
 
     private List<PingExtension> withGrants(Link link, List<SlotGrant> grants) {
-        List<PingExtension> told = new ArrayList<>(extensions.of(link));
-        boolean ownAreTold = state.myself.isPrimary() && state.failover.succeeded == null;
-        grants.stream().filter(grant -> !ownAreTold || !grant.holder().equals(state.myself.id)).map(PingExtension.Granted::new)
-                .forEach(told::add);
-        return told;
+        List<PingExtension> included = new ArrayList<>(extensions.of(link));
+        boolean ownAreIncluded = state.myself.isPrimary() && state.failover.replacedPrimary == null;
+        grants.stream().filter(grant -> !ownAreIncluded || !grant.holder().equals(state.myself.id)).map(PingExtension.Granted::new)
+                .forEach(included::add);
+        return included;
     }
 
-    /** As {@link #update}, once that is on disk. */
+    /** Like {@link #update}, once the claim is on disk. */
     public void updateAfterSave(Link link, Node owner) {
         sender.sendAfterSave(
                 link, new BusMessage.Update(headers.nextAfterSave(0), owner.configEpoch(), owner.id, claimsOf(owner)));
     }
 
-    // -- the list of voters
+    // -- the voter list
 
-    /** Redis would log a warning for each list, and can only be a member while the owners vote. */
+    /** Redis would log a warning for each list, and can be a member only while the slot owners vote. */
     private List<PingExtension> withVoters(@Nullable Node receiver, List<PingExtension> others) {
         VoterList list = state.voters.list();
         if (list.version() == 0 || (!list.isNamed() && (receiver == null || !receiver.countsNamedVoters))) {
@@ -369,33 +367,33 @@ public final class Messages {
         return all;
     }
 
-    /** Sends a step of a change of the voters, and the contested nodes, once all that this node knows is on disk. */
+    /** Sends a message of a change of the voters, with the contested nodes, once this node's state is on disk. */
     public void send(Link link, VoterMessage message) {
         List<PingExtension> step = new ArrayList<>(List.of(message));
         if (message.kind() == VoterMessage.Kind.LEARN) {
             step.add(knownOwners.claims());
         } else if (message.kind() == VoterMessage.Kind.TAUGHT) {
-            rivals().forEach(node -> step.add(new PingExtension.ShardOf(node.id, node.shard())));
+            nodesOfContestedShards().forEach(node -> step.add(new PingExtension.ShardOf(node.id, node.shard())));
         }
-        List<PingExtension> told = withVoters(link.node, step);
+        List<PingExtension> included = withVoters(link.node, step);
         if (message.kind() == VoterMessage.Kind.CHECKED) {
             // a voter whose disk hangs must not prevent its replacement
-            sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), told));
+            sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), included));
         } else {
             state.out.saveAll();
             sender.sendAfterSave(
-                    link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), gossip.contested(link.node), told));
+                    link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), gossip.contested(link.node), included));
         }
     }
 
-    /** The nodes of the shards with a contest. A node that seems to be alone in its shard may only have a placeholder for its ID. */
-    private Stream<Node> rivals() {
+    /** The nodes of the contested shards. A node that appears to be alone in its shard may only have a placeholder as its shard ID. */
+    private Stream<Node> nodesOfContestedShards() {
         return state.contested().stream().map(Node::shard).distinct()
                 .map(shard -> state.nodes().stream().filter(node -> node.shard().equals(shard)).toList())
-                .filter(shard -> shard.size() > 1).flatMap(List::stream).limit(2 * GossipSection.ENTRIES_LIMIT);
+                .filter(shard -> shard.size() > 1).flatMap(List::stream).limit(2 * GossipSection.MAX_ENTRIES);
     }
 
-    /** As {@link #send(Link, VoterMessage)}, to each of these nodes that is connected. */
+    /** Like {@link #send(Link, VoterMessage)}, to each of these nodes that is connected. */
     public void send(List<Node> nodes, VoterMessage message) {
         for (Node node : nodes) {
             Link link = BusSender.linkTo(node);
@@ -407,19 +405,19 @@ public final class Messages {
 
     // -- votes
 
-    /** A request for votes in the current epoch. {@code order}: what an operator has ordered. */
-    public BusHeader voteRequest(FailoverOrder order, SlotSet slots) {
-        BusHeader header = headers.nextAfterSave(order == FailoverOrder.NONE ? 0 : BusHeader.FORCE_ACK).with(slots);
-        return order == FailoverOrder.AGREED ? header.with(header.requireStamp().asSure()) : header;
+    /** A vote request in the current epoch. */
+    public BusHeader voteRequest(FailoverMode mode, SlotSet slots) {
+        BusHeader header = headers.nextAfterSave(mode == FailoverMode.NONE ? 0 : BusHeader.FORCE_ACK).with(slots);
+        return mode == FailoverMode.COORDINATED ? header.with(header.requireStamp().asConfirmation()) : header;
     }
 
     /**
-     * Sends a {@link #voteRequest} once its epoch is on disk. A candidate that forgot the epoch in a crash could hold the same election
+     * Sends a {@link #voteRequest} once its epoch is on disk. A candidate that lost the epoch in a crash could hold the same election
      * again.
      *
-     * @param standing whether this node still stands for election; if it returns false, no node is asked
+     * @param campaigning whether this node is still a candidate; if it returns false, no request is sent
      */
-    public void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier standing) {
+    public void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier campaigning) {
         BusMessage request = new BusMessage.FailoverAuthRequest(header);
         BusHeader before = headers.nextAfterSave(0);
         List<PingExtension> claims = List.of(knownOwners.claims());
@@ -428,9 +426,9 @@ public final class Messages {
             if (link != null) {
                 if (node.comparesOwners && state.voters.includes(node)) {
                     BusMessage known = new BusMessage.Heartbeat(MessageType.PONG, before, List.of(), withDecisions(node, true, claims));
-                    sender.sendAfterSave(link, known, standing);
+                    sender.sendAfterSave(link, known, campaigning);
                 }
-                sender.sendAfterSave(link, request, standing);
+                sender.sendAfterSave(link, request, campaigning);
             }
         }
     }
@@ -442,9 +440,9 @@ public final class Messages {
     public void vote(Link link, List<SlotGrant> grants) {
         List<GossipEntry> unresolved = gossip.beforeVote(link.node);
         if (!unresolved.isEmpty() || !grants.isEmpty()) {
-            List<PingExtension> told = grants.isEmpty() ? List.of() : withGrants(link, grants);
+            List<PingExtension> included = grants.isEmpty() ? List.of() : withGrants(link, grants);
             sender.sendAfterSave(
-                    link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), unresolved, told));
+                    link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), unresolved, included));
         }
         sender.sendAfterSave(link, new BusMessage.FailoverAuthAck(headers.nextAfterSave(0)));
     }

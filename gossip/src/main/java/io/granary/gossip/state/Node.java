@@ -15,9 +15,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows about one node of the cluster, which may be this node itself, and what several parts of the state machine
- * use. What only one part uses is in that part. All times are the state machine's, in milliseconds. In the comments, "this node" runs the
- * code, and "the node" is the one described.
+ * An entry of the node table, which may describe this node itself. It has the fields that several components of the state machine share; a
+ * field that only one component uses belongs to that component. All times are in milliseconds of the state machine's clock. In the
+ * comments, "this node" runs the code, and "the node" is the one described.
  */
 public final class Node {
 
@@ -43,7 +43,7 @@ public final class Node {
     /** Its primary, null for a primary and for a replica whose primary is not known. */
     public @Nullable Node primary;
 
-    /** Of a primary: whether it has had replicas and should have some. */
+    /** For a primary: whether it has had replicas, and so counts as orphaned without one. */
     public boolean hadReplicas;
 
     private long configEpoch;
@@ -54,50 +54,47 @@ public final class Node {
     /** The config epoch in which the history began that this offset belongs to, if that is known. */
     public long historyEpoch = ReplicationStatus.NO_EPOCH;
 
-    /** Whether the node has told that offset as a primary. */
+    /** Whether the node has reported that offset as a primary. */
     public boolean offsetOfPrimary;
 
-    /** The config epoch in which the node itself has last told its shard ID as a primary; 0 if it has not. */
+    /** The config epoch in which the node itself last reported its shard ID as a primary; 0 if it has not. */
     public long shardEpoch;
 
     /** The config epoch of the last node with the same shard ID that has taken slots from the node; 0 if this process has seen none. */
     public long succeededEpoch;
 
     /**
-     * Whether the node has a slot here that only its replication stream has announced. It may have ended before it claimed the slot. If
-     * this replica passed the claim on, the source would give up a slot that no node claims. The node's next heartbeat ends the doubt.
+     * Whether the node has a slot here that only its replication stream has announced. It may have crashed before it claimed the slot. If
+     * this replica forwarded the claim, the source would give up a slot that no node claims. The node's next heartbeat clears the flag.
      */
     public boolean claimOnlyAnnounced;
 
-    /** When this node sent the ping that the node has not answered yet; 0 if there is none. */
+    /** When this node sent the pending ping to the node; 0 if there is none. */
     public long pingSentMs;
 
-    /** When this node sent the last ping that the node has answered; 0 if there is none. */
+    /** When this node sent the last ping to which the node has replied; 0 if there is none. */
     public long answeredPingSentMs;
 
     public long pongReceivedMs;
     public long dataReceivedMs;
     public long pingReceivedMs;
-    /** Whether the node is a primary that has lately asked this named voter for pledges without a gap. */
+    /** Whether the node is a primary that has recently renewed its lease with this named voter without a gap. */
     public boolean renewsLease;
 
-    /**
-     * The sequence number of the last ping to the node, or 0 if the node has answered it. {@code askedMs} is when that ping was
-     * sent.
-     */
-    public long askedSequence;
+    /** The sequence number of the last ping to the node, or 0 if the node has replied to it. {@code lastPingMs} is when it was sent. */
+    public long pendingPingSequence;
 
-    public long askedMs;
+    public long lastPingMs;
 
-    /** Whether the node has said that it is a primary that has lost data. */
+    /** Whether the node has reported that it is a primary that has lost data. */
     public boolean behind;
 
-    /** When the node has last said that it serves as a primary, and its offset then; 0 if this process has not heard that. */
+    /** When the node last reported that it serves as a primary, and its offset then; 0 if this process has seen no such report. */
     public long servedMs;
     public long servedOffset;
 
     /** Whether the node was {@link #behind} and serves clients again, because no replica has more data. */
-    public boolean waited;
+    public boolean resumedServing;
 
     /** Whether its last message had {@link BusHeader#COMPARES_OWNERS}. */
     public boolean comparesOwners;
@@ -107,21 +104,21 @@ public final class Node {
     /** How it treats in-sync records, according to its last message. */
     public KnownRecords.Support recordSupport = KnownRecords.Support.FULL;
 
-    /** The config epoch in which the node has last told the record of its shard as a primary; {@code NO_EPOCH} if it has not. */
+    /** The config epoch in which the node last sent the record of its shard as a primary; {@code NO_EPOCH} if it has not. */
     public long recordEpoch = ReplicationStatus.NO_EPOCH;
 
-    /** What its present process has last said of its data; null if it has said nothing. */
+    /** What its current process last reported about its data; null if it has reported nothing. */
     public PingExtension.@Nullable Copy copy;
-    /** Whether the node takes no data ({@code cluster-witness}). */
+    /** Whether the node stores no data ({@code cluster-witness}). */
     public boolean witness;
 
-    /** The last digest that the node has told; null before the first one. */
+    /** The last digest that the node has sent; null before the first one. */
     public PingExtension.@Nullable VotingShards votingShards;
 
     /** Whether it has paused its writes. */
     public boolean paused;
 
-    /** Whether it has said that it abstains: see {@link OwnHandOver#abstains}. */
+    /** Whether it has reported that it abstains: see {@link OwnHandOver#abstains}. */
     public boolean abstains;
 
     /**
@@ -142,7 +139,7 @@ public final class Node {
     /** Whether the first message to the node is a MEET, so that the node adds this one to its table. */
     public boolean meet;
 
-    /** The ID with which the node must answer its handshake. It gets its MEET only then. Null if any ID will do. */
+    /** The ID with which the node must reply to the handshake before it gets a MEET; null if any ID is accepted. */
     public @Nullable NodeId expected;
 
     /**
@@ -153,36 +150,38 @@ public final class Node {
 
     public long metMs;
 
-    /** The process of a new node that has met this one at {@code metMs}, until it has stored this node; otherwise 0. */
+    /** The boot ID of a new node that has met this one at {@code metMs}, until it has stored this node; otherwise 0. */
     public long joiningBoot;
 
-    /** The first save of the nodes file that has the node. */
+    /** The generation of the first save of the nodes file that contains the node. */
     public long storedFrom;
 
-    /** Whether it has told that it reads ping extensions. */
+    /** Whether it has advertised that it reads ping extensions. */
     public boolean readsExtensions;
 
-    /** Whether the node can be told a zone and ports for clients. Redis would log a warning each time. */
+    /** Whether the node accepts the extensions for the zone and the client ports. Redis would log a warning for each. */
     public boolean readsValkeyExtensions;
 
-    /** Our connection to it, being made or up; null when none. */
+    /** The outbound link, connecting or established; null if there is none. */
     public @Nullable Link link;
 
-    /** Its connection to us; null when none. */
+    /** The inbound link; null if there is none. */
     public @Nullable Link inbound;
 
     /** The nodes that report its failure, each with the time of its report. */
     public final Map<Node, Long> failureReports = new LinkedHashMap<>();
 
-    /** The newest message seen, and the newest link on which its process was seen; null before any. */
-    public BusHeader.@Nullable Stamp newest;
+    /**
+     * The stamp of its newest message, and the order of the newest link of that process; null for Redis, Valkey, and before any message.
+     */
+    public BusHeader.@Nullable Stamp lastStamp;
 
-    public long newestLinkOrder;
+    public long lastLinkOrder;
 
-    /** Which keyspace events its clients are subscribed to, as it has told; empty for none. */
+    /** The keyspace events to which its clients are subscribed; empty for none. */
     public String eventInterest = "";
 
-    /** Which version of the shared document it has, as it has told; empty if it has told none. */
+    /** Its version of the shared document; empty if it has reported none. */
     public String sharedVersion = "";
 
     private String shard;
@@ -195,19 +194,19 @@ public final class Node {
         this.createdMs = createdMs;
     }
 
-    /** The node now runs redis-server or Valkey, which pledges nothing. Redis can continue with Granary's nodes file. */
+    /** Called when the node now runs Redis or Valkey, which makes no pledges. Redis can continue with Granary's nodes file. */
     public void becameForeign() {
-        newest = null;
+        lastStamp = null;
         copy = null;
         readsExtensions = false;
         eventInterest = "";
         sharedVersion = "";
-        askedSequence = 0;
+        pendingPingSequence = 0;
     }
 
-    /** Whether this process has heard the node, and it runs Redis or Valkey. */
+    /** Whether this process has received a message from the node, and it runs Redis or Valkey. */
     public boolean isForeign() {
-        return newest == null && dataReceivedMs > 0;
+        return lastStamp == null && dataReceivedMs > 0;
     }
 
     public long configEpoch() {
@@ -219,7 +218,7 @@ public final class Node {
         configEpoch = epoch;
     }
 
-    /** Our connection to it if messages can be sent on it now; null otherwise. */
+    /** The outbound link if it is established; otherwise null. */
     public @Nullable Link openLink() {
         return link != null && link.up ? link : null;
     }
@@ -241,7 +240,7 @@ public final class Node {
         return configEpoch < other.configEpoch && shard().equals(other.shard());
     }
 
-    /** Whether the other node's history has replaced that of this one. Then their offsets do not tell which has more. */
+    /** Whether the other node's history has superseded this one's. Their offsets are not comparable then. */
     public boolean hasEarlierHistoryThan(Node other) {
         return historyEpoch != ReplicationStatus.NO_EPOCH && historyEpoch < other.historyEpoch;
     }
@@ -280,9 +279,9 @@ public final class Node {
 
     /** Sets the shard ID. Returns whether it has changed. */
     public boolean shard(String newShard) {
-        boolean news = !newShard.equals(shard);
+        boolean changed = !newShard.equals(shard);
         shard = newShard;
-        return news;
+        return changed;
     }
 
     public int slotCount() {
@@ -303,7 +302,7 @@ public final class Node {
         return !zone.isEmpty() && zone.equals(other.zone);
     }
 
-    /** As {@link #gain}. */
+    /** See {@link #gain}. */
     void lose(SlotSet lost) {
         slots = slots.minus(lost);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes that this node knows, itself among them, with counts that would take a walk over all of them. */
+/** The table of all known nodes, including this one, with cached results that would otherwise need a scan. */
 final class NodeTable {
 
     private final Map<NodeId, Node> byId = new HashMap<>();
@@ -16,7 +16,7 @@ final class NodeTable {
     private final List<Node> nodesToRead = Collections.unmodifiableList(nodes);
     private int contested;
 
-    /** Null if they have to be found again. */
+    /** Null if they must be recomputed. */
     private @Nullable List<Node> owners;
 
     /** In the order in which they were added. */
@@ -48,7 +48,7 @@ final class NodeTable {
         changed();
     }
 
-    /** A node has come or gone, or has another role or other slots. */
+    /** Called when a node was added or removed, or its role or slots have changed. */
     void changed() {
         owners = null;
     }
@@ -67,7 +67,7 @@ final class NodeTable {
         return owners;
     }
 
-    /** A node is contested in that epoch, 0 when it is not any more. */
+    /** Marks a node as contested in this epoch, or clears the mark with 0. */
     void contest(Node node, long epoch) {
         contested += (epoch > 0 ? 1 : 0) - (node.contestedEpoch > 0 ? 1 : 0);
         node.contestedEpoch = epoch;

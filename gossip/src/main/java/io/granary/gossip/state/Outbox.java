@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outputs of the state machine in order, and the outputs that wait for a save. If a vote were sent before it is on disk,
- * this node could vote a second time after a crash. An operator relies on a change after the reply OK. So votes and replies
- * wait here until the driver reports that the save is stored. Heartbeats never wait.
+ * The outputs of the state machine in order, including those that wait for a save. If a vote were sent before it is on disk, this node
+ * could vote a second time after a crash. Likewise, an operator relies on a change after the reply OK. Votes and replies therefore wait
+ * here until the driver reports that the save is complete. Heartbeats never wait. Saves are numbered by their <em>generation</em>.
  */
 public final class Outbox {
 
@@ -36,7 +36,7 @@ public final class Outbox {
     private boolean writeNow;
     private boolean saveSoon;
 
-    /** Whether something was written since the last save that was to be synced. */
+    /** Whether a save without fsync has happened since the last one with fsync. */
     private boolean written;
 
     private long tickMs;
@@ -52,7 +52,7 @@ public final class Outbox {
         outputs.add(new Output.Log(level, text));
     }
 
-    /** An output that follows the others of this input, so that its receiver finds the view changed. */
+    /** Adds an output after all others of this input, so that its receiver sees the updated view. */
     public void addLast(Output output) {
         last.add(output);
     }
@@ -62,12 +62,12 @@ public final class Outbox {
         afterSave.add(new Waiting(output, () -> true));
     }
 
-    /** As {@link #afterSave(Output)}, unless the output is no longer wanted by then. */
+    /** Like {@link #afterSave(Output)}, but drops the output if it is obsolete by then. */
     public void afterSave(Output output, BooleanSupplier wanted) {
         afterSave.add(new Waiting(output, wanted));
     }
 
-    /** Requests a synced save at once, for a change that must survive a power cut: an epoch, a vote, the owner of a slot. */
+    /** Requests a synced save at once, for a change that must survive a power failure: an epoch, a vote, the owner of a slot. */
     void save() {
         saveNow = true;
     }
@@ -83,13 +83,13 @@ public final class Outbox {
         saveSoon = true;
     }
 
-    /** Saves at once what would be saved soon. Returns the save after which all changes so far survive a power cut. */
+    /** Saves all pending changes at once. Returns the generation after which all changes so far survive a power failure. */
     public long saveAll() {
         saveNow |= saveSoon || written;
         return saveNow ? nextGeneration() : generation;
     }
 
-    /** The save that will hold what changes with this input. */
+    /** The generation of the save that will contain the changes of this input. */
     public long nextGeneration() {
         return generation + 1;
     }
@@ -98,7 +98,7 @@ public final class Outbox {
         return savedGeneration >= one;
     }
 
-    /** The number of the last save. */
+    /** The generation of the last save. */
     public long generation() {
         return generation;
     }
@@ -133,7 +133,7 @@ public final class Outbox {
     public void saveFailed(long failed, String reason, long nowMs) {
         if (failure == null) {
             log(Output.Level.WARNING, "Can't store the nodes file: " + reason
-                    + ". Until it can be stored this node gives no votes and takes no changes of the cluster.");
+                    + ". Until it can be stored, this node grants no votes and accepts no changes of the cluster.");
         }
         failure = reason;
         retryMs = nowMs + RETRY_MS;

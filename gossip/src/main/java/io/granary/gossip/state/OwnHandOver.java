@@ -5,14 +5,14 @@ import io.granary.slots.SlotSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The facts about this node's open hand-overs of slots that parts other than {@code HandOver} need. */
+/** The state of this node's open hand-overs of slots that components other than {@code HandOver} need. */
 public final class OwnHandOver {
 
     /** What this primary is granting to others. Only a successor may have more than one grant. */
     public List<SlotGrant> granting = List.of();
 
-    /** Whether the config epoch must stay as it is, since a hand-over of slots is open. */
-    public boolean epochBound;
+    /** Whether the config epoch must not change, because a hand-over of slots is open. */
+    public boolean epochPinned;
 
     /** Whether this primary imports slots. */
     public boolean imports;
@@ -23,24 +23,21 @@ public final class OwnHandOver {
     /**
      * The other primary of a hand-over in which this node claims slots, if the claim is not confirmed yet; null otherwise.
      */
-    public @Nullable Node rival;
+    public @Nullable Node counterpart;
 
     /**
-     * Whether this node gives no votes and no pledges, because its claim adds or removes a voter, and no majority of the former voters has
-     * stored that yet. Otherwise the nodes that have heard two such changes could form a majority of their own.
+     * Whether this node grants no votes and no pledges, because its claim adds or removes a voter, and no majority of the previous voters
+     * has stored that yet. Otherwise the nodes that know of two such changes could form a majority of their own.
      */
     public boolean abstains;
 
     /** Whether the open claim of this node adds or removes a voter. */
     public boolean changesVoters;
 
-    /**
-     * Slots that this node claims but has not told other nodes about. If {@code toldReplicas} is true, its own replicas know of
-     * them.
-     */
-    public SlotSet untold = SlotSet.EMPTY;
+    /** The slots that this node claims but has not announced yet. If {@code announcedToReplicas} is true, its own replicas know of them. */
+    public SlotSet unannounced = SlotSet.EMPTY;
 
-    public boolean toldReplicas;
+    public boolean announcedToReplicas;
 
     /**
      * Slots that this node claims at the end of a hand-over, if the claim is not confirmed yet or a successor of this node may
@@ -51,7 +48,7 @@ public final class OwnHandOver {
     /** Slots that the nodes file of this node lacked, until their open claims are continued. */
     public SlotSet regained = SlotSet.EMPTY;
 
-    /** Slots whose keys are kept though another node may own them. */
+    /** The slots whose keys are kept although another node may own them. */
     public SlotSet kept = SlotSet.EMPTY;
 
     /**

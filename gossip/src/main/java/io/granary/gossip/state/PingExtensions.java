@@ -10,16 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The extensions after the gossip of a heartbeat: this node's names, zone and ports for clients, its grant of slots, forgotten nodes, the
- * keyspace events that its clients want, the version of the shared document, and what a primary needs that may have lost data.
+ * Builds the extensions of a heartbeat: this node's names, zone and client ports, its grant of slots, forgotten nodes, the keyspace events
+ * to which its clients are subscribed, the version of the shared document, and the information for a primary that may have lost data.
  */
 final class PingExtensions {
 
     private final ClusterState state;
     private final Blacklist blacklist;
 
-    /** Which keyspace events clients of this node are subscribed to, as others are told; empty for none. */
-    private String wantedEvents = "";
+    /** The keyspace events to which this node's clients are subscribed; empty for none. */
+    private String subscribedEvents = "";
 
     /** Which version of the shared document this node has; empty if it shares nothing. */
     private String sharedVersion = "";
@@ -29,8 +29,8 @@ final class PingExtensions {
         this.blacklist = blacklist;
     }
 
-    void wantEvents(String names) {
-        wantedEvents = names;
+    void subscribeEvents(String names) {
+        subscribedEvents = names;
     }
 
     void sharedVersion(String version) {
@@ -41,8 +41,8 @@ final class PingExtensions {
         List<PingExtension> extensions = new ArrayList<>();
         Node receiver = link.node;
         boolean foreign = receiver == null || receiver.isForeign();
-        // a node that has not stored its election yet speaks as a replica, and a replica has granted nothing
-        if (state.failover.succeeded == null && !foreign) {
+        // a node that has not stored its election yet describes itself as a replica, and a replica has granted nothing
+        if (state.failover.replacedPrimary == null && !foreign) {
             for (SlotGrant grant : state.handOver.granting) {
                 extensions.add(new PingExtension.Granted(grant));
             }
@@ -54,15 +54,15 @@ final class PingExtensions {
             extensions.add(new PingExtension.HumanName(state.myself.humanName));
         }
         if (receiver != null && receiver.readsValkeyExtensions) {
-            addThoseOfValkey(extensions);
+            addValkeyExtensions(extensions);
         }
-        if (state.myself.priority != ReplicaPriority.DEFAULT && receiver != null && receiver.newest != null) {
+        if (state.myself.priority != ReplicaPriority.DEFAULT && receiver != null && receiver.lastStamp != null) {
             extensions.add(new PingExtension.Priority(state.myself.priority));
         }
-        if (!wantedEvents.isEmpty() && receiver != null && receiver.newest != null) {
-            extensions.add(new PingExtension.EventInterest(wantedEvents));
+        if (!subscribedEvents.isEmpty() && receiver != null && receiver.lastStamp != null) {
+            extensions.add(new PingExtension.EventInterest(subscribedEvents));
         }
-        if (!sharedVersion.isEmpty() && receiver != null && receiver.newest != null) {
+        if (!sharedVersion.isEmpty() && receiver != null && receiver.lastStamp != null) {
             extensions.add(new PingExtension.SharedVersion(sharedVersion));
         }
         if (comparesData(link)) {
@@ -72,17 +72,17 @@ final class PingExtensions {
         if (receiver != null && receiver.behind && state.voters.list().isNamed() && vouchesFor(receiver)) {
             extensions.add(new PingExtension.Vouched());
         }
-        extensions.addAll(blacklist.told());
+        extensions.addAll(blacklist.toExtensions());
         extensions.add(new PingExtension.ShardId(state.myself.shard()));
         return extensions;
     }
 
-    /** Whether the receiver may compare its data with those of this node, because a primary may have lost some. */
+    /** Whether the receiver may compare its data with this node's, because a primary may have lost some. */
     boolean comparesData(Link link) {
         Node receiver = link.node;
         Node primary = state.myself.primary;
-        // a cluster with the promise has only Granary nodes, so even the first message may say this
-        return receiver != null && (receiver.newest != null || state.settings.promised())
+        // a cluster with cluster-promise has only Granary nodes, so even the first message may contain this
+        return receiver != null && (receiver.lastStamp != null || state.settings.promised())
                 && (receiver.behind || state.data.isBehind() || (primary != null && primary.behind));
     }
 
@@ -91,15 +91,15 @@ final class PingExtensions {
         if (receiver == null) {
             return List.of();
         }
-        boolean mayReplaceMe = state.data.isBehind() && receiver.primary == state.myself && receiver.newest != null;
+        boolean mayReplaceMe = state.data.isBehind() && receiver.primary == state.myself && receiver.lastStamp != null;
         return !receiver.behind && !mayReplaceMe ? List.of() : state.nodes().stream()
                 .filter(node -> node != state.myself && !node.ownsSlots() && node != receiver && node.shard().equals(receiver.shard()))
                 .toList();
     }
 
     /**
-     * Whether a primary that has started again has all data that this node knows of. A replica can tell if it was in step with the former
-     * process. Another node can tell if that process has told it an offset after the rest of the shard had failed.
+     * Whether a restarted primary has all data that this node knows of. A replica knows that if it was in sync with the previous process.
+     * Another node knows it if that process reported an offset after the rest of the shard had failed.
      */
     private boolean vouchesFor(Node primary) {
         List<Node> others = awaitedBy(primary);
@@ -113,7 +113,7 @@ final class PingExtensions {
                 && others.stream().allMatch(node -> node.is(NodeFlag.FAIL) && node.failedMs < primary.servedMs);
     }
 
-    private void addThoseOfValkey(List<PingExtension> extensions) {
+    private void addValkeyExtensions(List<PingExtension> extensions) {
         if (!state.myself.zone.isEmpty()) {
             extensions.add(new PingExtension.Zone(state.myself.zone));
         }

@@ -6,15 +6,15 @@ import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 
 /**
- * How far this node relies on its files, and what it may do therefore: serve, vote, be copied, and tell an offset. Other classes find out
- * when a state ends. Only this class changes it, and tells replication. docs/internals/protocols/recovery.md lists all states.
+ * How far this node trusts its files, and therefore whether it may serve, vote, allow syncs and report an offset. Other classes find out
+ * when a state ends. Only this class changes it, and informs replication. docs/internals/protocols/recovery.md lists all states.
  *
  * <p>The state has three independent parts. Any other transition is a bug, and stops the node.
  *
  * <pre>{@code
- * the nodes file (Recall)   LOADED    -> UNCHECKED, RECALLING, TRUSTED
- *                           UNCHECKED -> RECALLING, TRUSTED
- *                           RECALLING -> TRUSTED
+ * the nodes file (NodesFileRecovery)   LOADED    -> UNCHECKED, RECOVERING, TRUSTED
+ *                           UNCHECKED -> RECOVERING, TRUSTED
+ *                           RECOVERING -> TRUSTED
  * the keys (StepDown)       LOADED    -> PRESUMED, BEHIND
  *                           PRESUMED  -> BEHIND, ACCEPTED
  *                           BEHIND    -> BEHIND, ACCEPTED
@@ -24,22 +24,24 @@ import io.granary.gossip.ReplicationStatus;
  */
 public final class RecoveryState {
 
-    /** How far this node relies on its nodes file. It only moves forward in this list. */
+    /** How far this node trusts its nodes file. The state only advances through this list. */
     public enum NodesFileState {
         LOADED,
-        /** This node has no write quorum, and has not heard yet whether the cluster has got the promise since. */
+        /** This node has no write quorum, and does not know yet whether the cluster has enabled {@code cluster-promise} since. */
         UNCHECKED,
-        /** This node asks the others what it may have forgotten. */
-        RECALLING,
+        /** This node queries its peers for what the file may lack. */
+        RECOVERING,
         TRUSTED
     }
 
     private enum Keys {
         /** This node has not had to compare its keys with those of another node. */
         LOADED,
-        /** This primary has the files of an orderly shutdown, but does not know yet whether the cluster has got the promise since. */
+        /**
+         * This primary has the files of a clean shutdown, but does not know yet whether the cluster has enabled {@code cluster-promise}.
+         */
         PRESUMED,
-        /** Another node of the shard may have more than this primary. */
+        /** Another node of the shard may have more data than this primary. */
         BEHIND,
         ACCEPTED;
 
@@ -60,18 +62,18 @@ public final class RecoveryState {
     private Keys keys = Keys.LOADED;
     private boolean newcomer;
 
-    /** The save which says that this node is no newcomer any more. */
+    /** The generation of the save which records that this node is no longer a newcomer. */
     private long settledFrom;
 
-    private DataChange toldShard = DataChange.SETTLED;
+    private DataChange publishedShard = DataChange.SETTLED;
     private boolean starting;
 
     private ReplicationStatus replication = ReplicationStatus.NONE;
 
-    /** The status on which the told offset rests. */
+    /** The status from which the advertised offset is computed. */
     private ReplicationStatus basis = ReplicationStatus.NONE;
 
-    /** The shard has given up the writes of {@link #basis} after this offset. */
+    /** The writes of {@link #basis} after this offset have diverged from the history of the shard. */
     private long offsetLimit = Long.MAX_VALUE;
 
     RecoveryState(Node myself, Outbox out) {
@@ -81,14 +83,14 @@ public final class RecoveryState {
 
     // -- what this node may do
 
-    /** Whether this primary may have a lease, take slots, and be elected anew. */
+    /** Whether this primary may hold a lease, acquire slots, and be re-elected. */
     public boolean mayServe() {
-        return !isBehind() && !recalls();
+        return !isBehind() && !isRecovering();
     }
 
     /** Whether this node may vote, pledge and confirm. This does not depend on its keys. */
     public boolean mayVote() {
-        return !recalls();
+        return !isRecovering();
     }
 
     /** Whether this primary may work towards a hand-over or a greater epoch. No majority confirms either while it may not vote. */
@@ -102,8 +104,8 @@ public final class RecoveryState {
         return nodesFile;
     }
 
-    public boolean recalls() {
-        return nodesFile == NodesFileState.RECALLING;
+    public boolean isRecovering() {
+        return nodesFile == NodesFileState.RECOVERING;
     }
 
     public void enter(NodesFileState next) {
@@ -121,19 +123,19 @@ public final class RecoveryState {
         return keys == Keys.PRESUMED;
     }
 
-    /** Whether this primary still waits for answers about its keys. */
+    /** Whether this primary still waits for replies about its keys. */
     public boolean isInDoubt() {
         return isBehind() || isPresumed();
     }
 
     public void restartedAlone() {
-        tell(DataChange.RESTARTED_ALONE);
+        publish(DataChange.RESTARTED_ALONE);
     }
 
-    /** This node knows what its files contain. {@code doubted}: they may lack acknowledged writes. */
+    /** Called when this node has loaded its files. {@code doubted} says whether they may lack acknowledged writes. */
     public void start(boolean doubted) {
         starting = true;
-        tell(doubted ? DataChange.DOUBTED : DataChange.PRESUMED);
+        publish(doubted ? DataChange.DOUBTED : DataChange.PRESUMED);
     }
 
     public void presume() {
@@ -144,17 +146,17 @@ public final class RecoveryState {
         enter(Keys.BEHIND);
     }
 
-    /** This primary goes on with the keys that it has. {@code alone}: no other node could be asked. */
+    /** Makes this primary continue with the keys that it has. {@code alone} says that no other node was reachable. */
     public void accept(boolean alone) {
         if (isPresumed()) {
             // clients may have written since the start
             forgetOffset();
         }
         enter(Keys.ACCEPTED);
-        tell(alone ? DataChange.ACCEPTED_ALONE : DataChange.ACCEPTED);
+        publish(alone ? DataChange.ACCEPTED_ALONE : DataChange.ACCEPTED);
     }
 
-    /** This primary was behind, and has become a replica. */
+    /** Called when this primary was behind, and has become a replica. */
     public void steppedDown() {
         require(isBehind(), keys, Keys.ACCEPTED);
         enter(Keys.ACCEPTED);
@@ -163,7 +165,7 @@ public final class RecoveryState {
     private void enter(Keys next) {
         require(keys.leadsTo(next), keys, next);
         keys = next;
-        updateToldOffset();
+        updateAdvertisedOffset();
     }
 
     // -- their shard
@@ -177,7 +179,7 @@ public final class RecoveryState {
         newcomer = true;
     }
 
-    /** This newcomer has the keys of its new shard. The caller saves the nodes file. */
+    /** Called when this newcomer has the keys of its new shard. The caller saves the nodes file. */
     public void arrive() {
         require(newcomer, shard(), DataChange.ARRIVED);
         newcomer = false;
@@ -195,67 +197,67 @@ public final class RecoveryState {
         return replication;
     }
 
-    /** Where the log of this node ends. Unlike the told offset, it includes writes that the shard has given up. */
+    /** Where the log of this node ends. Unlike the advertised offset, this includes divergent writes. */
     public LogPosition position() {
         return basis.synced() && !newcomer ? new LogPosition(basis.log().term(), basis.offset()) : LogPosition.NONE;
     }
 
-    /** Notes the state of replication. The writes after {@code forkedAt} belong to a history that does not continue. */
-    public void replicated(ReplicationStatus status, long forkedAt) {
+    /** Records the replication status. The writes after {@code forkOffset} have diverged from the history of the shard. */
+    public void replicated(ReplicationStatus status, long forkOffset) {
         replication = newcomer ? ReplicationStatus.UNLINKED : status;
         // a primary in doubt compares the offset of its start, because later changes belong to another history
         if (!isInDoubt()) {
             basis = replication;
-            offsetLimit = forkedAt;
-            updateToldOffset();
+            offsetLimit = forkOffset;
+            updateAdvertisedOffset();
         }
     }
 
-    /** The link to the former primary says nothing about the new one, from which no data has arrived yet. */
+    /** Resets the link status, which says nothing about the new primary: no data has arrived from it yet. */
     public void primaryChanged() {
         replication = replication.unlinked();
     }
 
-    /** This node tells less than a node with a later history, but more than a node without data. */
-    public void yieldTo(Node later) {
+    /** Makes this node advertise a lower offset than a node with a later history, but a higher one than a node without data. */
+    public void capOffsetBelow(Node later) {
         offsetLimit = Math.min(offsetLimit, Math.max(1, later.offset - 1));
-        updateToldOffset();
+        updateAdvertisedOffset();
     }
 
-    /** The last status does not describe the data of this shard. */
+    /** Discards the last status, which does not describe the data of this shard. */
     public void forgetOffset() {
         basis = ReplicationStatus.NONE;
-        updateToldOffset();
+        updateAdvertisedOffset();
     }
 
     /**
-     * Computes the offset that this node tells others. Without a completed sync, no offset describes its data. A presumed primary tells
-     * none either: a replica that has just started would conclude that its own data after that offset were given up.
+     * Computes the offset that this node advertises. Without a completed sync, no offset describes its data. A presumed primary advertises
+     * none either: a replica that has just started would conclude that its own data after that offset has diverged.
      */
-    private void updateToldOffset() {
+    private void updateAdvertisedOffset() {
         myself.offset = basis.synced() && !isPresumed() ? Math.min(basis.offset(), offsetLimit) : 0;
         myself.historyEpoch = myself.offset > 0 ? basis.epoch() : ReplicationStatus.NO_EPOCH;
     }
 
-    // -- what replication is told after each input
+    // -- the outputs to replication after each input
 
-    /** To be called before replication gets another role. */
-    public void tellShard() {
-        if (shard() != toldShard) {
-            toldShard = shard();
-            tell(toldShard);
+    /** Called before replication gets another role. */
+    public void publishShard() {
+        if (shard() != publishedShard) {
+            publishedShard = shard();
+            publish(publishedShard);
         }
     }
 
-    /** To be called after replication has got its role. Even a replica may learn that it has become a primary since its nodes file. */
-    public void tellEndOfStart() {
+    /** Called after replication has got its role. Even a replica may learn that it has become a primary since its nodes file was saved. */
+    public void publishEndOfStart() {
         if (starting && !isInDoubt() && nodesFile == NodesFileState.TRUSTED) {
             starting = false;
-            tell(DataChange.STARTED);
+            publish(DataChange.STARTED);
         }
     }
 
-    private void tell(DataChange change) {
+    private void publish(DataChange change) {
         out.add(new Output.DataChanged(change));
     }
 

@@ -13,24 +13,24 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The grants of other primaries that this node has heard of.
+ * The known grants of other primaries.
  *
- * <p>THE DANGER. Between the grant and the target's answer only two nodes know what happens to the slots. Both may be
- * replaced just then: the source by a replica that has heard the target's claim and leaves the slots, the target by a
- * replica that has not heard it. Then no node claims the slots, and no node knows where the data is.
+ * <p>PROBLEM. Between the grant and the target's reply, only two nodes know the fate of the slots. Both may be replaced just then: the
+ * source by a replica that has seen the target's claim and leaves the slots, and the target by a replica that has not seen it. Then no node
+ * claims the slots, and no node knows where their data is.
  *
- * <p>THE RULE. A source tells its grant to the voters with the question that precedes it ({@code Grants}), and then in
- * every heartbeat that carries its names, as long as the grant is open. A node that hears of a grant stores it before it
- * answers. Voters pass it on before they vote. So a node that is elected in the place of the source or the target knows of the
- * grant, since at least one voter has answered the question before it voted. {@code HandOverRecovery} describes what the new primary does.
+ * <p>RULE. A source sends its grant to the voters with the confirmation request that precedes it ({@code Grants}), and then in every
+ * heartbeat that carries its names, while the grant is open. A node that receives a grant stores it before it replies. Voters forward it
+ * before they vote. A node that replaces the source or the target therefore knows the grant, because at least one of its voters has
+ * confirmed it. {@code HandOverRecovery} describes what the new primary does.
  *
- * <p>WHEN IT ENDS. This node forgets a grant when the primary of the holder's shard sends its names without it. A node that misses this
- * passes on a grant that is over. That does no harm: the new primary only asks once more for a decision that has not changed.
+ * <p>CLEANUP. This node drops a grant when the primary of the holder's shard sends its names without it. A node that misses this forwards a
+ * finished grant. That is harmless: the new primary only requests a decision again that has not changed.
  */
 public final class RemoteGrants {
 
-    /** The greatest number of grants that are sent with a vote. */
-    private static final int TOLD_LIMIT = 16;
+    /** The maximum number of grants that are sent with a vote. */
+    private static final int MAX_PER_MESSAGE = 16;
 
     private final ClusterState state;
     private final Map<String, SlotGrant> byJob = new LinkedHashMap<>();
@@ -49,35 +49,36 @@ public final class RemoteGrants {
     }
 
     /**
-     * A member has sent its names and these grants. The grants may be its own or those of others.
+     * Handles the grants in a heartbeat with a member's names. They may be its own or those of other nodes.
      *
-     * @param current whether this is the newest message of the sender so far, and the sender remembers all its grants
+     * @param current whether this is the newest message of the sender, and the sender has a record of all its grants
      */
-    public void heard(Node sender, BusHeader header, List<SlotGrant> told, boolean current) {
-        if (current && !byJob.isEmpty() && byJob.values().removeIf(grant -> !told.contains(grant) && speaksFor(grant, sender, header))) {
-            state.changedSoft();
+    public void onGrants(Node sender, BusHeader header, List<SlotGrant> received, boolean current) {
+        if (current && !byJob.isEmpty()
+                && byJob.values().removeIf(grant -> !received.contains(grant) && isAuthoritative(grant, sender, header))) {
+            state.changedLazySave();
         }
-        for (SlotGrant grant : told) {
+        for (SlotGrant grant : received) {
             Node holder = state.node(grant.holder());
-            boolean fits = holder == sender || byJob.size() < state.nodes().size() + TOLD_LIMIT;
+            boolean fits = holder == sender || byJob.size() < state.nodes().size() + MAX_PER_MESSAGE;
             if (holder != null && fits && !(holder == state.myself && holder.isPrimary()) && !byJob.containsKey(grant.job())) {
-                note(grant);
+                add(grant);
             }
         }
     }
 
-    /** Whether the sender would name the grant if it were open. A holder that has been replaced has left that to its successor. */
-    private boolean speaksFor(SlotGrant grant, Node sender, BusHeader header) {
+    /** Whether the sender would list the grant if it were open. A holder that has been replaced leaves that to its successor. */
+    private boolean isAuthoritative(SlotGrant grant, Node sender, BusHeader header) {
         boolean afterGrant = header.configEpoch() - 2 >= grant.epoch();
         return sender.id.equals(grant.holder())
                 ? header.isPrimary() || !afterGrant
                 : header.isPrimary() && sender.ownsSlots() && afterGrant && isOf(grant.holder(), sender.shard());
     }
 
-    /** A grant is open. */
-    public void note(SlotGrant grant) {
+    /** Records an open grant. */
+    public void add(SlotGrant grant) {
         if (!grant.equals(byJob.put(grant.job(), grant))) {
-            state.changedSoft();
+            state.changedLazySave();
         }
     }
 
@@ -87,16 +88,16 @@ public final class RemoteGrants {
         return grant != null && state.node(grant.holder()) != null;
     }
 
-    /** Returns the grants that a candidate has to know. Those of its own shard come first, and it needs the others as a voter. */
-    public List<SlotGrant> toldTo(Node candidate) {
+    /** Returns the grants that a candidate must know. Those of its own shard come first; it needs the others as a voter. */
+    public List<SlotGrant> forCandidate(Node candidate) {
         String shard = candidate.shard();
         return all().sorted(Comparator.comparing(grant -> !isOf(grant.holder(), shard) && !isOf(grant.target(), shard)))
-                .limit(TOLD_LIMIT).toList();
+                .limit(MAX_PER_MESSAGE).toList();
     }
 
-    /** All grants that this node knows, in parts that fit into a message. */
-    public List<List<SlotGrant>> inParts() {
-        return all().gather(Gatherers.windowFixed(TOLD_LIMIT)).toList();
+    /** All grants that this node knows, in batches that fit into a message. */
+    public List<List<SlotGrant>> inBatches() {
+        return all().gather(Gatherers.windowFixed(MAX_PER_MESSAGE)).toList();
     }
 
     private Stream<SlotGrant> all() {
@@ -110,7 +111,7 @@ public final class RemoteGrants {
 
     /**
      * The slots that their owner has stopped claiming during its grant, unless the claimer belongs to a shard of that hand-over. No node
-     * seems to claim such a slot, but it is not free for a node that owned it long ago.
+     * appears to claim such a slot, but it is not free for a node that owned it long ago.
      */
     public SlotSet reservedAgainst(Node claimer) {
         SlotSet slots = SlotSet.EMPTY;
@@ -144,8 +145,8 @@ public final class RemoteGrants {
     }
 
     /**
-     * This node has been elected and takes over the open grants of its shard. They are removed here. A grant is over if its holder and its
-     * target now belong to one shard.
+     * Removes and returns the open grants of this node's shard, which it inherits after its election. A grant is finished if its holder and
+     * its target now belong to one shard.
      */
     public List<SlotGrant> inherit() {
         List<SlotGrant> taken = beforeMyElection(SlotGrant::holder).stream()
@@ -154,7 +155,7 @@ public final class RemoteGrants {
         return taken;
     }
 
-    /** The grants to the shard of this node, which has been elected. */
+    /** The grants to this node's shard that preceded its election. */
     public List<SlotGrant> toMyShard() {
         return beforeMyElection(SlotGrant::target);
     }

@@ -9,16 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of slots: who owns each, and which of them their owners have stopped to claim. Slots come and go in sets, since
- * a hand-over or a failover moves thousands at once.
+ * The slot table: the owner of each slot, and the slots that their owners have stopped claiming. It changes in sets, because a hand-over or
+ * a failover moves thousands of slots at once.
  */
 final class SlotOwners {
 
     private final Node[] owners = new Node[Slot.COUNT];
 
     /**
-     * Slots whose owner has stopped claiming them, while no other node claims them. This is stored. Otherwise, after a restart,
-     * this node would tell others that the owner has these slots in an epoch in which it never had them.
+     * The slots that their owner has stopped claiming, and that no other node claims. They are stored. Otherwise, after a restart, this
+     * node would advertise them as the owner's in an epoch in which it never had them.
      */
     private final BitSet abandoned = new BitSet(Slot.COUNT);
 
@@ -30,7 +30,7 @@ final class SlotOwners {
         return owners[slot];
     }
 
-    /** The owners of these slots, in the order of the first that each has. */
+    /** The owners of these slots, ordered by their first slot. */
     Set<Node> of(SlotSet slots) {
         Set<Node> found = new LinkedHashSet<>();
         slots.forEachRange((first, end) -> {
@@ -46,7 +46,7 @@ final class SlotOwners {
         return found;
     }
 
-    /** Whether every slot has one. */
+    /** Whether every slot has an owner. */
     boolean isComplete() {
         return owned == Slot.COUNT;
     }

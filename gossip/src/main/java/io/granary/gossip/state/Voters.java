@@ -10,18 +10,18 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes vote, and whether some of them are a majority. Elections, leases, confirmations and failure reports all ask here.
+ * The current voters. Elections, leases, confirmations and failure reports all count their majorities here.
  *
- * <p>An owner of slots passes its vote on to its successor, so its answer does not count while it may have been replaced. A named voter has
- * no successor, and always counts. So some methods take a further condition, which only applies to the majority of the owners.
+ * <p>A slot owner passes its vote on to its successor, so its reply does not count while it may have been replaced. A named voter has no
+ * successor, and always counts. Some methods therefore take a second condition, which applies only to the majority of the owners.
  */
 public final class Voters {
 
     private final NodeTable table;
     private VoterList list = VoterList.FIRST;
     private List<Electorate<Node>> electorates = List.of();
-    /** The owners for which the electorates were made; null if the list has changed since. */
-    private @Nullable List<Node> madeFor;
+    /** The owners for which the electorates were computed; null if the list has changed since. */
+    private @Nullable List<Node> computedFor;
 
     Voters(NodeTable table) {
         this.table = table;
@@ -31,10 +31,10 @@ public final class Voters {
         return list;
     }
 
-    /** The caller must drop all answers of the former version. */
+    /** The caller must discard all replies of the previous version. */
     public void list(VoterList adopted) {
         list = adopted;
-        madeFor = null;
+        computedFor = null;
     }
 
     public boolean includes(Node node) {
@@ -59,7 +59,7 @@ public final class Voters {
         return all(table.owners());
     }
 
-    /** As {@link #all()}, if these nodes were the owners. */
+    /** Like {@link #all()}, taking these nodes as the owners. */
     public List<Node> all(List<Node> owners) {
         Set<Node> all = new LinkedHashSet<>();
         for (Electorate<Node> each : electorates(owners)) {
@@ -71,8 +71,8 @@ public final class Voters {
     /** The electorate. During a change, the old one and then the new one. */
     public List<Electorate<Node>> electorates() {
         List<Node> owners = table.owners();
-        if (madeFor != owners) {
-            madeFor = owners;
+        if (computedFor != owners) {
+            computedFor = owners;
             electorates = Electorate.allOf(list, owners, table::find);
         }
         return electorates;
@@ -82,7 +82,7 @@ public final class Voters {
         return owners == table.owners() ? electorates() : Electorate.allOf(list, owners, table::find);
     }
 
-    /** The number of voters that a decision needs at least. */
+    /** The minimum number of voters that a decision needs. */
     public int quorum() {
         return Math.max(electorates().getFirst().quorum(), electorates().getLast().quorum());
     }
@@ -95,7 +95,7 @@ public final class Voters {
         return isMajority(table.owners(), agrees, countsAsOwner);
     }
 
-    /** Whether the nodes that agree were a majority if these nodes were the owners. */
+    /** Whether the nodes that agree are a majority, taking these nodes as the owners. */
     public boolean isMajority(List<Node> owners, Predicate<Node> agrees, Predicate<Node> countsAsOwner) {
         for (Electorate<Node> each : electorates(owners)) {
             if (!each.isMajority(node -> agrees.test(node) && (!each.owners() || countsAsOwner.test(node)))) {
@@ -105,7 +105,7 @@ public final class Voters {
         return true;
     }
 
-    /** Until when a majority keeps its pledges; 0 if no majority has given any. */
+    /** The time until which the pledges of a majority are valid; 0 if no majority has pledged. */
     public long majorityUntilMs(ToLongFunction<Node> untilMs, Predicate<Node> countsAsOwner) {
         long endMs = Long.MAX_VALUE;
         for (Electorate<Node> each : electorates()) {

@@ -25,38 +25,39 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes this node from one version of the list of voters to the next. A {@link VoterChoice} ends a version with one list, and a {@link
- * Transition} ends a version with two. A node also adopts each later version that it hears, before it reads the rest of the message.
+ * Advances this node through the versions of the voter list. {@link VoterListPaxos} ends a version with one list, and
+ * {@link JointConsensus} ends a version with two. A node also adopts any later version in a message, before it processes the rest of that
+ * message.
  */
 public final class VoterChange {
 
-    /** A forced version is ahead of all that the lost voters may have reached. A random part keeps two forced lists apart. */
-    private static final int FORCED_LEAP = 1_000_000;
+    /** A forced version jumps beyond any that the lost voters may have reached. A random part distinguishes two forced lists. */
+    private static final int FORCED_VERSION_JUMP = 1_000_000;
 
     private final ClusterState state;
     private final Messages messages;
     private final Votes votes;
     private final UnresolvedElections unresolved;
     private final RemoteGrants grants;
-    private final Runnable dropAnswers;
-    private final VoterOrders orders;
+    private final Runnable dropReplies;
+    private final VoterRequests requests;
     private final Set<Node> warnedOf = Collections.newSetFromMap(new WeakHashMap<>());
 
-    private VoterChoice choice;
-    private @Nullable Transition transition;
-    /** Since when this node waits for the next version; -1 if it does not. */
+    private VoterListPaxos paxos;
+    private @Nullable JointConsensus joint;
+    /** When this node began to wait for the next version; -1 if it is not waiting. */
     private long sinceMs = -1;
 
-    /** @param dropAnswers makes the other parts forget the answers of the former version */
-    public VoterChange(ClusterState state, Messages messages, FailoverSafety safety, RemoteGrants grants, Runnable dropAnswers) {
+    /** @param dropReplies makes the other components discard the replies of the previous version */
+    public VoterChange(ClusterState state, Messages messages, FailoverSafety safety, RemoteGrants grants, Runnable dropReplies) {
         this.state = state;
         this.messages = messages;
         this.votes = safety.votes();
         this.unresolved = safety.unresolved();
         this.grants = grants;
-        this.dropAnswers = dropAnswers;
-        orders = new VoterOrders(state);
-        choice = new VoterChoice(state, messages, votes, StoredVoters.NONE);
+        this.dropReplies = dropReplies;
+        requests = new VoterRequests(state);
+        paxos = new VoterListPaxos(state, messages, votes, StoredVoters.NONE);
     }
 
     public void restore(StoredVoters stored) {
@@ -65,14 +66,14 @@ public final class VoterChange {
     }
 
     public StoredVoters stored() {
-        return new StoredVoters(state.voters.list(), choice.promised(), choice.accepted(),
+        return new StoredVoters(state.voters.list(), paxos.promised(), paxos.accepted(),
                 state.nodes().stream().filter(node -> node.witness && state.voters.names(node)).map(node -> node.id).toList());
     }
 
     private void enter(VoterList list, StoredVoters promises) {
         state.voters.list(list);
-        choice = new VoterChoice(state, messages, votes, promises);
-        transition = list.isChanging() ? new Transition(state, messages, votes, grants) : null;
+        paxos = new VoterListPaxos(state, messages, votes, promises);
+        joint = list.isChanging() ? new JointConsensus(state, messages, votes, grants) : null;
         sinceMs = -1;
     }
 
@@ -81,42 +82,44 @@ public final class VoterChange {
         state.notice((list.isChanging() ? "The voters change to " : "The voters are ")
                 + (list.target().isEmpty() ? "the masters with slots" : list.target()) + " (version " + list.version() + ")");
         state.changedDurably();
-        dropAnswers.run();
+        dropReplies.run();
         for (Node voter : state.voters.all()) {
             Link link = voter.openLink();
             if (link != null && state.myself.ownsSlots()) {
-                messages.inquire(link, false);
+                messages.probe(link, false);
             }
         }
     }
 
     private void announce(VoterList list) {
         adopt(list);
-        messages.tellGranaryNodes();
+        messages.broadcastToGranaryNodes();
     }
 
-    /** This node has left its cluster. */
+    /** Called when this node has left its cluster. */
     public void reset() {
-        orders.refuseAll("This node was reset");
+        requests.refuseAll("This node was reset");
         enter(VoterList.FIRST, StoredVoters.NONE);
-        dropAnswers.run();
+        dropReplies.run();
     }
 
-    public void asked(long number, OperatorRequest.SetVoters request) {
-        List<NodeId> voters = orders.admit(number, request, isOverdue());
+    public void onRequest(long requestId, OperatorRequest.SetVoters request) {
+        List<NodeId> voters = requests.admit(requestId, request, isOverdue());
         VoterList list = state.voters.list();
         if (voters != null && request.force() && !(list.forced() && list.target().equals(voters))) {
-            state.warning("CLUSTER VOTERS FORCE gives up all that only the silent nodes know. They must not start again with their files");
-            announce(new VoterList(list.version() + FORCED_LEAP + state.random.nextInt(FORCED_LEAP), list.voters(), voters, true));
+            state.warning("CLUSTER VOTERS FORCE discards the state that only the unreachable nodes have."
+                    + " Do not restart them with their files");
+            announce(new VoterList(list.version() + FORCED_VERSION_JUMP + state.random.nextInt(FORCED_VERSION_JUMP),
+                    list.voters(), voters, true));
         }
     }
 
-    /** Whether new members have to wait for the next version: see {@link VoterChoice}. */
-    public boolean fixesMembers() {
-        return choice.fixesMembers();
+    /** Whether new members must wait for the next version: see {@link VoterListPaxos}. */
+    public boolean isMembershipFrozen() {
+        return paxos.isMembershipFrozen();
     }
 
-    /** Whether a member has another list in this version. A node that has joined two clusters makes their nodes known to each other. */
+    /** Whether a member has a different list in this version. A node that has joined two clusters introduces their nodes to each other. */
     public boolean isOfAnotherCluster(Node sender, BusMessage message) {
         VoterList own = state.voters.list();
         boolean other = message instanceof BusMessage.Heartbeat heartbeat && heartbeat.voters().version() == own.version()
@@ -128,71 +131,71 @@ public final class VoterChange {
         return other;
     }
 
-    /** To be called first for each message of a member. {@code news}: it is the newest one of its sender. */
-    public void heard(Link link, Node sender, BusMessage message, boolean news) {
+    /** Called first for each message of a member. {@code newest} says whether it is the newest message of its sender. */
+    public void onMessage(Link link, Node sender, BusMessage message, boolean newest) {
         sender.countsNamedVoters = message.header().has(BusHeader.COUNTS_NAMED_VOTERS);
-        if (news && sender.witness != message.header().has(BusHeader.WITNESS)) {
+        if (newest && sender.witness != message.header().has(BusHeader.WITNESS)) {
             sender.witness = !sender.witness;
             state.learned(true);
         }
-        if (message instanceof BusMessage.Heartbeat heartbeat && !isForStranger(heartbeat)) {
-            VoterList told = heartbeat.voters();
-            link.votersVersion = Math.max(link.votersVersion, told.version());
-            if (told.version() > state.voters.list().version()) {
-                adopt(told);
+        if (message instanceof BusMessage.Heartbeat heartbeat && !isForNonMember(heartbeat)) {
+            VoterList received = heartbeat.voters();
+            link.votersVersion = Math.max(link.votersVersion, received.version());
+            if (received.version() > state.voters.list().version()) {
+                adopt(received);
             }
         }
     }
 
-    private static boolean isForStranger(BusMessage.Heartbeat heartbeat) {
+    private static boolean isForNonMember(BusMessage.Heartbeat heartbeat) {
         VoterMessage message = heartbeat.extension(VoterMessage.class);
         return message != null && message.kind() == Kind.STRANGER;
     }
 
-    /** To be called for each heartbeat of a member, when this node has taken over all else in it. */
-    public void told(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
+    /** Called for each heartbeat of a member, after the rest of it was processed. */
+    public void onHeartbeat(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
         VoterMessage message = heartbeat.extension(VoterMessage.class);
-        if (message == null || isForStranger(heartbeat)) {
+        if (message == null || isForNonMember(heartbeat)) {
             return;
         }
         if (heartbeat.voters().version() < state.voters.list().version()) {
             messages.pong(link);
-        } else if (transition == null) {
-            choice.told(link, sender, message);
+        } else if (joint == null) {
+            paxos.onMessage(link, sender, message);
         } else if (message.kind() == Kind.LEARN) {
-            transition.teach(link,
+            joint.sendState(link,
                     Objects.requireNonNullElse(heartbeat.extension(PingExtension.KnownClaims.class), PingExtension.KnownClaims.NONE));
         } else if (message.kind() == Kind.TAUGHT) {
-            unresolved.learn(heartbeat);
-            transition.taughtBy(sender);
+            unresolved.adoptContests(heartbeat);
+            joint.onStateReceived(sender);
         } else if (message.kind() == Kind.READY) {
-            transition.ready(sender);
+            joint.onReady(sender);
         }
     }
 
-    /** To be called after every input, before answers are counted. */
+    /** Called after every input, before replies are counted. */
     public void step() {
-        List<NodeId> chosen = transition == null ? choice.step(orders.wanted()) : null;
+        List<NodeId> chosen = joint == null ? paxos.step(requests.requested()) : null;
         if (chosen != null) {
             announce(state.voters.list().changingTo(chosen));
         }
-        if (transition != null && transition.step()) {
+        if (joint != null && joint.step()) {
             announce(state.voters.list().completed());
         }
-        sinceMs = transition == null && choice.accepted() == null ? -1 : sinceMs < 0 ? state.nowMs : sinceMs;
-        orders.step(this::awaited);
+        sinceMs = joint == null && paxos.accepted() == null ? -1 : sinceMs < 0 ? state.nowMs : sinceMs;
+        requests.step(this::awaited);
     }
 
     private List<NodeId> awaited() {
-        return transition == null ? choice.missing() : transition.awaited().stream().map(node -> node.id).toList();
+        return joint == null ? paxos.missing() : joint.awaited().stream().map(node -> node.id).toList();
     }
 
-    /** The nodes for which a change waits that should have ended by now. */
+    /** The nodes that an overdue change is waiting for. */
     public List<NodeId> overdue() {
         return isOverdue() ? awaited() : List.of();
     }
 
     private boolean isOverdue() {
-        return sinceMs >= 0 && state.nowMs - sinceMs > VoterOrders.TIMEOUT_MS;
+        return sinceMs >= 0 && state.nowMs - sinceMs > VoterRequests.TIMEOUT_MS;
     }
 }

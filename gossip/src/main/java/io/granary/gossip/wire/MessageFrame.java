@@ -7,13 +7,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The head of a frame with a message that a client has published. Such a frame has a header, two lengths, the channel and the
- * text. The header is the normal one, or Valkey's short one, which contains nothing about the sender. The text may be long, so
- * this class does not read it.
+ * The head of a frame with a pub/sub message. Such a frame has a header, two lengths, the channel and the text. The header is the normal
+ * one, or Valkey's short one, which does not describe the sender. The text may be long, so this class does not read it.
  *
  * @param type PUBLISH or PUBLISHSHARD
  * @param isShort whether the header is the short one
- * @param channelAt where the channel begins; the text is behind it
+ * @param channelAt where the channel begins; the text follows it
  */
 public record MessageFrame(MessageType type, boolean isShort, int channelAt, int channelLength, int textLength) {
 

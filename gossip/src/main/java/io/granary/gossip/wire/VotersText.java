@@ -56,10 +56,10 @@ public final class VotersText {
         String[] parts = parts(text, "/", 4);
         List<NodeId> next = switch (parts[1]) {
             case "stable" -> null;
-            case "changing", "forced" -> ids(parts[3], VoterList.MOST);
+            case "changing", "forced" -> ids(parts[3], VoterList.MAX_VOTERS);
             default -> throw new IllegalArgumentException("unknown state");
         };
-        return new VoterList(number(parts[0]), ids(parts[2], VoterList.MOST), next, parts[1].equals("forced"));
+        return new VoterList(number(parts[0]), ids(parts[2], VoterList.MAX_VOTERS), next, parts[1].equals("forced"));
     }
 
     static VoterMessage message(String text) {
@@ -69,12 +69,12 @@ public final class VotersText {
 
     public static StoredVoters stored(String text) {
         String[] parts = parts(text, ",", 4);
-        return new StoredVoters(list(parts[0]), ballot(parts[1]), proposal(parts[2]), ids(parts[3], 2 * VoterList.MOST));
+        return new StoredVoters(list(parts[0]), ballot(parts[1]), proposal(parts[2]), ids(parts[3], 2 * VoterList.MAX_VOTERS));
     }
 
-    static List<NodeId> ids(String text, int most) {
+    static List<NodeId> ids(String text, int max) {
         // further IDs stay in the last part, and make it invalid
-        return text.isEmpty() ? List.of() : Stream.of(text.split("\\+", most)).map(NodeId::new).sorted().distinct().toList();
+        return text.isEmpty() ? List.of() : Stream.of(text.split("\\+", max)).map(NodeId::new).sorted().distinct().toList();
     }
 
     private static Ballot ballot(String text) {
@@ -87,7 +87,7 @@ public final class VotersText {
             return null;
         }
         String[] parts = parts(text, "/", 2);
-        return new Proposal(ballot(parts[0]), ids(parts[1], VoterList.MOST));
+        return new Proposal(ballot(parts[0]), ids(parts[1], VoterList.MAX_VOTERS));
     }
 
     static long number(String text) {

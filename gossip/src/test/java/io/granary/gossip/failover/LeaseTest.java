@@ -10,8 +10,8 @@ import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,7 @@ final class LeaseTest {
     /** The length of the pledge in the answer to the last ping of a peer. */
     private int pledged(Peer peer) {
         return subject.sent(BusMessage.Heartbeat.class).stream()
-                .filter(sent -> sent.header().stamp().answered() == peer.stamp.sequence())
+                .filter(sent -> sent.header().stamp().replyTo() == peer.stamp.sequence())
                 .mapToInt(sent -> sent.header().stamp().pledgeMs())
                 .max().orElseThrow();
     }
@@ -205,7 +205,7 @@ final class LeaseTest {
         subject.outputs.clear();
         candidate.currentEpoch = epoch;
         stamp(candidate, 0, 0);
-        candidate.stamp = agreed ? candidate.stamp.asSure() : candidate.stamp;
+        candidate.stamp = agreed ? candidate.stamp.asConfirmation() : candidate.stamp;
         candidate.messageFlags = BusHeader.FORCE_ACK;
         candidate.send(candidate.link, new BusMessage.FailoverAuthRequest(candidate.header()));
     }

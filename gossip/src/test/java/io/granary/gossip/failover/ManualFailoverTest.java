@@ -89,7 +89,7 @@ final class ManualFailoverTest {
     @Test
     void itHasItsVotesBeforeThePrimaryPausesAndWaitsForAllThatItHad() {
         assertTrue(request().has(BusHeader.FORCE_ACK));
-        assertTrue(request().spares(primary.id));
+        assertTrue(request().awaitsPauseOf(primary.id));
         subject.pass(100);
         assertEquals(0, pauses());
         vote(11);
@@ -166,7 +166,7 @@ final class ManualFailoverTest {
         subject.ask(new OperatorRequest.Failover(FailoverKind.FORCE));
         assertFalse(leads());
         assertEquals(12, request().currentEpoch());
-        assertFalse(request().spares(primary.id));
+        assertFalse(request().awaitsPauseOf(primary.id));
         vote(12);
         assertTrue(leads());
     }

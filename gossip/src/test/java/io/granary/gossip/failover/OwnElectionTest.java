@@ -228,10 +228,10 @@ final class OwnElectionTest {
         primaryFails();
         sibling.pong();
         // each request gives the turn to the third shard again
-        for (long waitedMs = 0; waitedMs < ElectionRank.RANK_MS / 2; waitedMs += ShardTurns.TURN_MS / 2) {
+        for (long waitedMs = 0; waitedMs < ElectionRank.RANK_MS / 2; waitedMs += ElectionSchedule.TURN_MS / 2) {
             assertTrue(requests().isEmpty());
             asksInTheNextEpoch(rival);
-            subject.nowMs += ShardTurns.TURN_MS / 2;
+            subject.nowMs += ElectionSchedule.TURN_MS / 2;
         }
         sibling.ping();
         assertFalse(requests().isEmpty());

@@ -81,13 +81,13 @@ final class QuorumConfirmationTest {
         asker.stamp = new BusHeader.Stamp(1, ++sequence, 0, 0, false, false, true);
 
         asker.ping();
-        assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(pong -> pong.header().requireStamp().sure());
+        assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(pong -> pong.header().requireStamp().confirmation());
 
         Output.Save save = primary.lastSave();
         assertThat(save.synced()).isTrue();
         assertThat(save.text()).containsPattern(asker.id.hex() + " .* " + asker.configEpoch + " connected");
         primary.give(new Input.Saved(save.generation()));
-        assertThat(primary.sent(BusMessage.Heartbeat.class)).anyMatch(pong -> pong.header().requireStamp().sure());
+        assertThat(primary.sent(BusMessage.Heartbeat.class)).anyMatch(pong -> pong.header().requireStamp().confirmation());
     }
 
     private void start(int others) {
@@ -124,7 +124,7 @@ final class QuorumConfirmationTest {
     /** Some voters answer the last question. */
     private void confirm(int... indexes) {
         long question = primary.sent(BusMessage.Heartbeat.class).stream().map(ping -> ping.header().requireStamp())
-                .filter(BusHeader.Stamp::sure).toList().getLast().sequence();
+                .filter(BusHeader.Stamp::confirmation).toList().getLast().sequence();
         for (int index : indexes) {
             Peer voter = voters.get(index);
             voter.stamp = new BusHeader.Stamp(1, ++sequence, question, 0, false, false, true);

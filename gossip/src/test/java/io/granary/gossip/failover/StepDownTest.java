@@ -49,14 +49,14 @@ final class StepDownTest {
         replica.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, false, false);
         replica.ping();
         primary.give(new Input.StartedBehind());
-        assertTrue(primary.gossip.hindrances().behind());
+        assertTrue(primary.gossip.diagnostics().behind());
         primary.outputs.clear();
         redis.ping();
         assertEquals(List.of(), sentOver(redis.link));
         replica.stamp = new BusHeader.Stamp(7, 2, 0, 0, false, false, false);
         replica.ping();
         primary.pass(100);
-        assertFalse(primary.gossip.hindrances().behind());
+        assertFalse(primary.gossip.diagnostics().behind());
         assertEquals(MessageType.PONG, sentOver(redis.link).getFirst().message().type());
     }
 
@@ -90,7 +90,7 @@ final class StepDownTest {
         replica.offset = 7;
         replica.pong();
         primary.give(new Input.StartedBehind());
-        assertTrue(primary.gossip.hindrances().behind());
+        assertTrue(primary.gossip.diagnostics().behind());
         primary.outputs.clear();
         return replica;
     }
@@ -104,10 +104,10 @@ final class StepDownTest {
         foreignReplicaWithMore();
 
         primary.pass(50_000);
-        assertTrue(primary.gossip.hindrances().behind());
+        assertTrue(primary.gossip.diagnostics().behind());
 
         primary.pass(20_000);
-        assertEquals(quorum, primary.gossip.hindrances().behind());
+        assertEquals(quorum, primary.gossip.diagnostics().behind());
     }
 
     @Test

@@ -12,8 +12,8 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
@@ -161,7 +161,7 @@ final class VotesTest {
 
         request(9);
 
-        refused("my own place is contested");
+        refused("I may have been replaced myself");
     }
 
     @Test
@@ -286,7 +286,7 @@ final class VotesTest {
         assertTrue(getsVote(replica, 9));
         subject.nowMs += 600;
         assertFalse(getsVote(sibling, 10));
-        refused(sibling, "I have voted for " + replica.id + " lately, which has more data");
+        refused(sibling, "I have voted for " + replica.id + " recently, which has more data");
         subject.nowMs += 600;
         assertTrue(getsVote(replica, 11), "it may ask again, and keeps others away no longer by that");
         subject.nowMs += 900;

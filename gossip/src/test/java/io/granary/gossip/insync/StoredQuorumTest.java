@@ -59,7 +59,7 @@ final class StoredQuorumTest {
     }
 
     private void update() {
-        quorum.look(primary.view, state());
+        quorum.update(primary.view, state());
     }
 
     private long catchUp(NodeId replica) {
@@ -79,10 +79,10 @@ final class StoredQuorumTest {
     void noWriteIsAcknowledgedBeforeARecordOfTheTermIsStored() {
         inherit(Set.of(me, first), me, first);
         long confirmed = catchUp(first);
-        assertThat(quorum.reached()).isZero();
+        assertThat(quorum.commitOffset()).isZero();
 
         assertThat(store().floor()).isEqualTo(new LogPosition(TERM, confirmed));
-        assertThat(quorum.reached()).isEqualTo(confirmed);
+        assertThat(quorum.commitOffset()).isEqualTo(confirmed);
     }
 
     @Test
@@ -114,16 +114,16 @@ final class StoredQuorumTest {
     @Test
     void writesNeedBothSetsUntilTheNewOneIsStored() {
         lead(Set.of(me, first, second), me, first);
-        long ofOldSet = quorum.reached();
+        long ofOldSet = quorum.commitOffset();
         log.silent.add(first);
         catchUp(second);
         long ofNewSet = catchUp(second);
-        assertThat(quorum.reached()).isEqualTo(ofOldSet).isLessThan(ofNewSet);
+        assertThat(quorum.commitOffset()).isEqualTo(ofOldSet).isLessThan(ofNewSet);
 
         log.silent.clear();
         log.offset += 100;
         catchUp(first);
-        assertThat(quorum.reached()).as("a proposal is never withdrawn").isEqualTo(ofNewSet);
+        assertThat(quorum.commitOffset()).as("a proposal is never withdrawn").isEqualTo(ofNewSet);
         assertThat(store().set()).containsOnly(me, second);
     }
 
@@ -134,7 +134,7 @@ final class StoredQuorumTest {
         update();
 
         assertThat(store().members()).containsOnly(me, first);
-        assertThat(quorum.reached()).isEqualTo(Long.MAX_VALUE);
+        assertThat(quorum.commitOffset()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test

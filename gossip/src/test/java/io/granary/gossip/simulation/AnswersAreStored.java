@@ -29,7 +29,7 @@ final class AnswersAreStored implements Invariant {
         if (input instanceof Input.Received(long link, BusMessage ping) && ping.type() == MessageType.PING) {
             BusHeader.Stamp stamp = ping.header().stamp();
             if (stamp != null) {
-                lastPings.put(new Question(node, link, stamp.sure()), ping.header());
+                lastPings.put(new Question(node, link, stamp.confirmation()), ping.header());
             }
         }
     }
@@ -45,11 +45,11 @@ final class AnswersAreStored implements Invariant {
             require(node, "a vote", file -> file.lastVoteEpoch() >= epoch);
         } else if (message instanceof BusMessage.FailoverAuthRequest) {
             require(node, "a request for votes", file -> file.currentEpoch() >= epoch);
-        } else if (stamp.pledgeMs() > 0 || stamp.sure()) {
-            BusHeader ping = lastPings.get(new Question(node, link, stamp.sure()));
-            if (ping != null && ping.requireStamp().sequence() == stamp.answered()
+        } else if (stamp.pledgeMs() > 0 || stamp.confirmation()) {
+            BusHeader ping = lastPings.get(new Question(node, link, stamp.confirmation()));
+            if (ping != null && ping.requireStamp().sequence() == stamp.replyTo()
                     && checked.add(new Claim(node, ping.sender(), ping.configEpoch()))) {
-                require(node, stamp.sure() ? "a confirmation" : "a pledge", file -> file.nodes().stream()
+                require(node, stamp.confirmation() ? "a confirmation" : "a pledge", file -> file.nodes().stream()
                         .anyMatch(entry -> entry.id().equals(ping.sender()) && entry.configEpoch() >= ping.configEpoch()));
             }
         }

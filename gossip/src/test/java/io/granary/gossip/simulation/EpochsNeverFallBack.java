@@ -49,7 +49,7 @@ final class EpochsNeverFallBack implements Invariant {
                 && !(message instanceof BusMessage.FailoverAuthRequest)) {
             BusHeader header = message.header();
             long earlier = told.merge(header.sender(), header.configEpoch(), Math::max);
-            if (header.configEpoch() < earlier && !(header.has(BusHeader.RECALLS) && node.disk().wasReplaced())) {
+            if (header.configEpoch() < earlier && !(header.has(BusHeader.RECOVERING) && node.disk().wasReplaced())) {
                 Invariant.violated("%s says config epoch %d and has said %d", node, header.configEpoch(), earlier);
             }
         }

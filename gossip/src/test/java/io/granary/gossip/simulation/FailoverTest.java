@@ -316,7 +316,7 @@ final class FailoverTest {
         assertThat(asked).doesNotContain("n4");
         Output.Answer[] forced = new Output.Answer[1];
         node(4).ask(new OperatorRequest.Failover(FailoverKind.FORCE), answer -> forced[0] = answer);
-        assertThat(forced[0].error()).startsWith("ERR This replica was never in step with its master");
+        assertThat(forced[0].error()).startsWith("ERR This replica has never synchronized with its master");
         node(5).start();
         node(2).start();
         node(4).replication().stuck(false);

@@ -5,7 +5,7 @@ import io.granary.gossip.Input;
 import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.Unreachable;
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.insync.QuorumContext;
 import io.granary.gossip.insync.StoredQuorum;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The write quorum of a simulated primary: which replicas it knows, and up to which offset it may acknowledge writes. */
-final class SimulatedQuorum implements WriteQuorum.Surroundings {
+final class SimulatedQuorum implements QuorumContext {
 
     private final SimulatedNode node;
     private final Simulation simulation;
@@ -75,7 +75,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
             predecessor = null;
             activeSinceMs = node.clockMs();
         }
-        rules.look(view, node.inSync());
+        rules.update(view, node.inSync());
         seenOffset = offset();
     }
 
@@ -125,12 +125,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean excludes() {
+    public boolean excludesReplicas() {
         return silentMs != Long.MAX_VALUE;
     }
 
     @Override
-    public boolean isSilent(NodeId replica) {
+    public boolean isUnresponsive(NodeId replica) {
         long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
                 .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);
         return node.clockMs() - progressMs > silentMs || node.inSync().unreachable().get(replica) == Unreachable.REFUSES;
@@ -138,11 +138,11 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
 
     @Override
     public boolean isCaughtUp(NodeId replica) {
-        return acknowledged(replica) >= seenOffset && !isSilent(replica);
+        return acknowledged(replica) >= seenOffset && !isUnresponsive(replica);
     }
 
     @Override
-    public long fewestCounted() {
+    public long minReplicas() {
         return 0;
     }
 
@@ -156,7 +156,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean ask() {
+    public boolean requestAcks() {
         return node.replication().ask();
     }
 
@@ -176,7 +176,7 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public void reached(long offset) {
+    public void onCommit(long offset) {
         reached = offset;
     }
 }

@@ -69,7 +69,7 @@ final class VoterChangeTest extends OnQuorumCluster {
     void anUnfitListIsRefusedAtOnce() {
         startFiveNodes();
         assertThat(refusal(List.of(replica, replica), false)).endsWith("is named twice");
-        assertThat(refusal(Collections.nCopies(VoterList.MOST + 1, replica), false)).endsWith("at most 9 voters");
+        assertThat(refusal(Collections.nCopies(VoterList.MAX_VOTERS + 1, replica), false)).endsWith("at most 9 voters");
         assertThat(refusal(nodes(1, 2), true)).contains("A majority of the voters answers");
         node(5).kill(false);
         simulation.run(100);
@@ -232,7 +232,7 @@ final class VoterChangeTest extends OnQuorumCluster {
                     && told.voters().version() > 0) {
                 abstains.add(told.header().has(BusHeader.ABSTAINS));
             }
-            return message.header().requireStamp().sure();
+            return message.header().requireStamp().confirmation();
         });
         assertThat(refusal(List.of(), false)).isNull();
         assertThat(abstains).containsOnly(true);

@@ -10,8 +10,8 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.wire.BusDecoder;
 import io.granary.gossip.wire.BusEncoder;
@@ -57,7 +57,7 @@ final class MessagesTest {
     @Test
     void aThousandSuspectsDoNotMakeAnEndlessFrame() {
         BusMessage.Heartbeat answer = answer(among(1000, NodeFlag.PRIMARY, NodeFlag.PFAIL));
-        assertEquals(GossipSection.ENTRIES_LIMIT, answer.gossip().size());
+        assertEquals(GossipSection.MAX_ENTRIES, answer.gossip().size());
         assertTrue(BusDecoder.decode(ByteBuffer.wrap(BusEncoder.encode(answer))) instanceof BusDecoder.Message);
     }
 

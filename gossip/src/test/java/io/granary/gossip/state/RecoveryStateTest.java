@@ -20,7 +20,7 @@ final class RecoveryStateTest {
 
     @Test
     void aNodeThatRecallsNeitherServesNorVotesNorIsCopied() {
-        data.enter(NodesFileState.RECALLING);
+        data.enter(NodesFileState.RECOVERING);
         data.start(true);
         assertThat(told()).containsExactly(DataChange.DOUBTED);
         assertThat(List.of(data.mayServe(), data.mayVote())).containsOnly(false);
@@ -86,7 +86,7 @@ final class RecoveryStateTest {
         data.fallBehind();
         assertThatIllegalStateException().isThrownBy(data::presume).withMessageEndingWith("from BEHIND to PRESUMED");
         data.steppedDown();
-        List.<Runnable>of(() -> data.enter(NodesFileState.RECALLING), () -> data.accept(false), data::presume,
+        List.<Runnable>of(() -> data.enter(NodesFileState.RECOVERING), () -> data.accept(false), data::presume,
                         data::steppedDown, data::arrive)
                 .forEach(transition -> assertThatIllegalStateException().isThrownBy(transition::run));
     }
@@ -98,8 +98,8 @@ final class RecoveryStateTest {
     }
 
     private List<DataChange> told() {
-        data.tellShard();
-        data.tellEndOfStart();
+        data.publishShard();
+        data.publishEndOfStart();
         return out.drain(() -> "").stream().map(output -> ((Output.DataChanged) output).change()).toList();
     }
 }

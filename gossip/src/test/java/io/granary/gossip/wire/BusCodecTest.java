@@ -279,7 +279,7 @@ final class BusCodecTest {
 
     @Test
     void aListWithTooManyVotersIsRefused() {
-        PingExtension list = new PingExtension.KnownVoters(VoterList.FIRST.changingTo(Collections.nCopies(VoterList.MOST + 1, ONE)));
+        PingExtension list = new PingExtension.KnownVoters(VoterList.FIRST.changingTo(Collections.nCopies(VoterList.MAX_VOTERS + 1, ONE)));
         byte[] frame = BusEncoder.encode(new BusMessage.Heartbeat(MessageType.PONG, header(), List.of(), List.of(list)));
         assertEquals(new BusDecoder.Refused("pong: not a text about voters"), BusDecoder.decode(ByteBuffer.wrap(frame)));
     }

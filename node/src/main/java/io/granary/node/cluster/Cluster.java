@@ -1,7 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.Hindrances;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
@@ -338,8 +338,8 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     }
 
     @Override
-    public Hindrances hindrances() {
-        return driver().hindrances();
+    public Diagnostics diagnostics() {
+        return driver().diagnostics();
     }
 
     GossipDriver driver() {

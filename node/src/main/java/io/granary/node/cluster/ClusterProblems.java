@@ -1,10 +1,10 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.Duplicate;
 import io.granary.gossip.Electorate;
 import io.granary.gossip.HandOvers;
-import io.granary.gossip.Hindrances;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
@@ -52,12 +52,12 @@ public final class ClusterProblems implements ProblemSource {
         if (view == null) {
             return;
         }
-        Hindrances hindrances = cluster.hindrances();
+        Diagnostics diagnostics = cluster.diagnostics();
         if (view.size() == 0) {
             report.add(Problem.of(ProblemCode.NO_CLUSTER, Effect.NO_SERVICE, "serves no client, because no slot has an owner")
                     .in(SlotSet.ALL));
         } else {
-            ownSlots(report, view, hindrances);
+            ownSlots(report, view, diagnostics);
             otherSlots(report, view);
         }
         for (NodeView node : view.nodes()) {
@@ -66,21 +66,21 @@ public final class ClusterProblems implements ProblemSource {
                         .with(addresses(Stream.of(node))).fact("id", node.id().hex()));
             }
         }
-        if (!hindrances.election().isEmpty()) {
+        if (!diagnostics.election().isEmpty()) {
             report.ifLasting().add(Problem.of(ProblemCode.NO_ELECTION, Effect.AT_RISK, "does not replace its failed primary: "
-                    + hindrances.election()).with(addresses(known(view, Stream.ofNullable(view.myself().primary())))));
+                    + diagnostics.election()).with(addresses(known(view, Stream.ofNullable(view.myself().primary())))));
         }
-        if (!hindrances.unsaved().isEmpty()) {
+        if (!diagnostics.unsaved().isEmpty()) {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
                     "takes no part in elections and moves of slots, because it cannot write its nodes file ("
-                            + hindrances.unsaved() + ")"));
+                            + diagnostics.unsaved() + ")"));
         }
-        for (Duplicate second : hindrances.duplicates()) {
+        for (Duplicate second : diagnostics.duplicates()) {
             known(view, Stream.of(second.id())).forEach(member -> report.add(Problem.of(ProblemCode.DUPLICATE_ID, Effect.AT_RISK,
                             "ignores a second process at " + second.address() + ", which has the node ID of " + member.address())
                     .with(List.of(second.address())).fact("id", second.id().hex())));
         }
-        voters(report, view, hindrances);
+        voters(report, view, diagnostics);
         cluster.guard().report(report);
         cluster.driver().unsupportedPeers().report(report);
         handOvers(report, view);
@@ -89,14 +89,14 @@ public final class ClusterProblems implements ProblemSource {
         }
     }
 
-    private static void voters(ProblemReport report, ClusterView view, Hindrances hindrances) {
+    private static void voters(ProblemReport report, ClusterView view, Diagnostics diagnostics) {
         for (NodeId id : view.voters().list().target()) {
             if (view.node(id) == null) {
                 report.ifLasting().add(Problem.of(ProblemCode.VOTER_LOST, Effect.AT_RISK, "counts the voter " + id + ", which is no member")
                         .fact("id", id.hex()));
             }
         }
-        List<String> awaited = hindrances.delayingVoters().stream()
+        List<String> awaited = diagnostics.delayingVoters().stream()
                 .map(id -> known(view, Stream.of(id)).map(NodeView::address).findAny().orElse(id.hex())).toList();
         if (!awaited.isEmpty()) {
             report.add(Problem.of(ProblemCode.VOTERS_CHANGING, Effect.AT_RISK,
@@ -105,7 +105,7 @@ public final class ClusterProblems implements ProblemSource {
     }
 
     /** The first reason for which this node doubts that its slots are still its own. */
-    private void ownSlots(ProblemReport report, ClusterView view, Hindrances hindrances) {
+    private void ownSlots(ProblemReport report, ClusterView view, Diagnostics diagnostics) {
         VotersView voters = view.voters();
         String noun = voters.list().isNamed() ? "voters" : "primaries";
         Electorate<NodeId> lost = voters.electorates().stream().filter(each -> !each.isMajority(view::reaches)).findFirst().orElse(null);
@@ -116,17 +116,17 @@ public final class ClusterProblems implements ProblemSource {
                     "serves no client, because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
                     .with(silent));
         }
-        if (hindrances.behind()) {
-            report.addForOwnSlots(awaiting(known(view, hindrances.awaited().stream()).toList()));
-        } else if (lost == null && hindrances.confirming()) {
+        if (diagnostics.behind()) {
+            report.addForOwnSlots(awaiting(known(view, diagnostics.awaited().stream()).toList()));
+        } else if (lost == null && diagnostics.confirming()) {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
                     "serves no client before a majority of the " + noun + " has confirmed its slots"));
-        } else if (view.ok() && lease.leads() && (hindrances.contested() || lease.isMissed())) {
+        } else if (view.ok() && lease.leads() && (diagnostics.contested() || lease.isMissed())) {
             // the contest ends when the other nodes of the shard say that they have not won
             Stream<NodeView> awaited = view.nodes().stream().filter(node -> isSilent(node)
-                    && (voters.ids().contains(node.id()) || (hindrances.contested() && node.shard().equals(view.myself().shard()))));
+                    && (voters.ids().contains(node.id()) || (diagnostics.contested() && node.shard().equals(view.myself().shard()))));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
-                    "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
+                    "confirms no write, because " + (diagnostics.contested() ? "a replica was voted for, and may have replaced it"
                             : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));
         }
     }

@@ -1,7 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.Hindrances;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.dispatch.NodeCall;
@@ -24,7 +24,7 @@ public interface ClusterServices {
 
     ClusterView view();
 
-    Hindrances hindrances();
+    Diagnostics diagnostics();
 
     /**
      * Waits until the view of the cluster meets a condition, at most {@code mostMs}. Returns the latest view. Not for an event

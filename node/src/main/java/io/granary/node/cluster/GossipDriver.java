@@ -3,8 +3,8 @@ package io.granary.node.cluster;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.DataChange;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.GossipSettings;
-import io.granary.gossip.Hindrances;
 import io.granary.gossip.InSyncState;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
@@ -81,7 +81,7 @@ public final class GossipDriver {
     private final CompletableFuture<Void> firstSave = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Output.Answer>> questions = new HashMap<>();
     private @Nullable Gossip machine;
-    private volatile Hindrances hindrances = Hindrances.NONE;
+    private volatile Diagnostics diagnostics = Diagnostics.NONE;
     private @Nullable EventForwarder events;
     private Consumer<Map<NodeId, String>> versions = _ -> { };
     private volatile Consumer<NodeId> onRestart = _ -> { };
@@ -199,8 +199,8 @@ public final class GossipDriver {
     }
 
     /** As of the last view or tick. From any thread. */
-    Hindrances hindrances() {
-        return hindrances;
+    Diagnostics diagnostics() {
+        return diagnostics;
     }
 
     /** Forwards keyspace events to the nodes whose clients want them, while {@code enabled} is set. Call this before {@link #start}. */
@@ -435,7 +435,7 @@ public final class GossipDriver {
         if (machine != null) {
             List<Output> outputs = machine.handle(nowMs(), input);
             if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
-                hindrances = machine.hindrances();
+                diagnostics = machine.diagnostics();
             }
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);

@@ -58,7 +58,7 @@ final class VotersCommand {
             throw Errors.err("The voters cannot be changed inside a transaction");
         }
         // one ID too many is enough for the error
-        List<String> ids = IntStream.range(3, request.count()).limit(VoterList.MOST + 1).mapToObj(request::toText).toList();
+        List<String> ids = IntStream.range(3, request.count()).limit(VoterList.MAX_VOTERS + 1).mapToObj(request::toText).toList();
         BlockedClient client = caller.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
         CompletableFuture<Output.Answer> changed = services.order(new OperatorRequest.SetVoters(ids, force));
         changed.thenRun(Uncaught.reporting(() -> SetSlotCommand.answer(client, changed.resultNow())));

@@ -25,6 +25,6 @@ record MigrationsSection(JobLog jobs, ClusterServices cluster) implements InfoSe
                 .field("slot_migrations_remembered", jobs.all().size())
                 .field("slot_migrations_remembered_failed",
                         jobs.all().stream().filter(job -> job.state() == JobState.FAILED).count())
-                .field("slots_undecided", cluster.enabled() ? cluster.hindrances().undecided().toString() : "");
+                .field("slots_undecided", cluster.enabled() ? cluster.diagnostics().undecided().toString() : "");
     }
 }

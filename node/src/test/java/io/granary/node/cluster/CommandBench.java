@@ -3,7 +3,7 @@ package io.granary.node.cluster;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.Hindrances;
+import io.granary.gossip.Diagnostics;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.condition.NodeCondition;
@@ -151,8 +151,8 @@ final class CommandBench implements ClusterServices {
     }
 
     @Override
-    public Hindrances hindrances() {
-        return Hindrances.NONE;
+    public Diagnostics diagnostics() {
+        return Diagnostics.NONE;
     }
 
     @Override

@@ -40,7 +40,7 @@ final class Situations {
         Simulation.count("a partial sync after two failovers", log.inOrder(ELECTION, ELECTION, "Successful partial resynchronization"));
         Simulation.count("a backlog that is too short", log.inOrder("Unable to partial resync"));
         Simulation.count("a torn append-only file", log.inOrder("short read while loading"));
-        Simulation.count("a pause beyond the node timeout", log.inOrder("stood still for longer"));
+        Simulation.count("a pause beyond the node timeout", log.inOrder("was stalled for longer"));
         Simulation.count("a candidate whose claim is out of date", log.inOrder("> reqEpoch"));
         Simulation.count("a refused vote", log.inOrder("Failover auth denied"));
         Simulation.count("slots that their source takes back", log.inOrder("Taking back slots"));

@@ -7,7 +7,7 @@ import io.granary.gossip.LogPosition;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.WriteQuorum;
+import io.granary.gossip.insync.QuorumContext;
 import io.granary.gossip.insync.StoredQuorum;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica says in its acknowledgements
  * whether this applies to it, so no reply waits for a sync that the replica does not make.
  */
-public final class WriteQuorumGate implements WriteQuorum.Surroundings {
+public final class WriteQuorumGate implements QuorumContext {
 
     /** An idle replica acknowledges its offset once a second. So this node waits at least this long before it refuses writes. */
     private static final long PATIENCE_MS_LEAST = 2500;
@@ -200,7 +200,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         boolean stalled = stuck && clock.nanos() - stuckSinceNanos >= STUCK_NANOS;
         Predicate<NodeId> confirms = node -> {
             ReplicaLink link = link(node);
-            return link != null && link.lagSeconds() < SILENT_SECONDS && (!stalled || link.safeOffset() > quorum.reached());
+            return link != null && link.lagSeconds() < SILENT_SECONDS && (!stalled || link.safeOffset() > quorum.commitOffset());
         };
         if (!lacksQuorum() && quorum.isMetBy(confirms)) {
             return null;
@@ -224,7 +224,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     public boolean awaitsDisks(long offset) {
         synchronized (lock) {
             boolean stored = inSync.get().mandate().stored() != null && !lacksQuorum();
-            return active && quorum.reached() < offset
+            return active && quorum.commitOffset() < offset
                     && (stored || Arrays.stream(replicas.get()).anyMatch(each -> each.syncsEachWrite() && each.safeOffset() < offset));
         }
     }
@@ -252,9 +252,9 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             }
             InSyncState state = inSync.get();
             updateConfirmations(now, state);
-            quorum.look(now, state);
+            quorum.update(now, state);
             if (withheld) {
-                reached(quorum.reached());
+                onCommit(quorum.commitOffset());
             }
             counted = quorum.counted();
             confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
@@ -292,7 +292,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         if (active) {
             active = false;
             gate.get().onWaitingForReplicas(() -> { });
-            reached(Long.MAX_VALUE);
+            onCommit(Long.MAX_VALUE);
             confirmations.clear();
             counted = 0;
             shortfall = null;
@@ -325,7 +325,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     private void complain() {
         long patienceNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(PATIENCE_MS_LEAST, patienceMs.value()));
         // without a log, replies wait for its first byte
-        if (quorum.reached() >= Math.max(1, stream.offset())) {
+        if (quorum.commitOffset() >= Math.max(1, stream.offset())) {
             stuck = false;
             lacks(false);
         } else if (!stuck) {
@@ -388,12 +388,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean excludes() {
+    public boolean excludesReplicas() {
         return configuration.flag("cluster-replica-exclusion").value();
     }
 
     @Override
-    public boolean isSilent(NodeId replica) {
+    public boolean isUnresponsive(NodeId replica) {
         return confirmations.isSilent(replica);
     }
 
@@ -403,7 +403,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public long fewestCounted() {
+    public long minReplicas() {
         return good.wanted();
     }
 
@@ -413,7 +413,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public boolean ask() {
+    public boolean requestAcks() {
         return stream.askForAcknowledgements();
     }
 
@@ -430,7 +430,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     }
 
     @Override
-    public void reached(long offset) {
+    public void onCommit(long offset) {
         stuck = false;
         delaysReplies = offset != Long.MAX_VALUE;
         withheld = active && delaysReplies && !syncsEachWrite && inSync.get().marked();

@@ -15,15 +15,15 @@ import io.granary.gossip.failover.Election;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverSafety;
 import io.granary.gossip.failover.ManualFailover;
-import io.granary.gossip.failover.Recall;
+import io.granary.gossip.failover.NodesFileRecovery;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.insync.InSyncSets;
-import io.granary.gossip.members.Duplicates;
+import io.granary.gossip.members.DuplicateDetector;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
-import io.granary.gossip.members.RollCall;
+import io.granary.gossip.members.VoterProbe;
 import io.granary.gossip.ownership.OwnerComparison;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.state.Blacklist;
@@ -41,20 +41,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the contents of a message to the parts of the state machine in a fixed order: the sender is alive, its epochs, its
- * role, its slots, and its gossip. The answer to a ping is sent last, so that it reflects what the ping has taught. If this
- * node objects to a claim in the ping, the objection is sent before the answer on the same connection. A peer that has received
- * our PONG has already received our objections.
+ * Dispatches the contents of a received message to the components of the state machine, in a fixed order: the sender's liveness, its
+ * epochs, its role, its slots, and its gossip (clusterProcessPacket in Redis). The reply to a ping is sent last, so that it reflects the
+ * contents of the ping. If this node objects to a claim in the ping, it sends the UPDATE before the reply, on the same connection. A peer
+ * that has received the PONG has therefore received all objections.
  */
-final class Reception {
+final class MessageHandler {
 
     private final ClusterState state;
     private final Links links;
     private final Messages messages;
     private final Membership membership;
-    private final Duplicates duplicates;
+    private final DuplicateDetector duplicates;
     private final FailureDetector failures;
-    private final RollCall rollCall;
+    private final VoterProbe voterProbe;
     private final SlotClaims claims;
     private final Epochs epochs;
     private final Votes votes;
@@ -64,24 +64,24 @@ final class Reception {
     private final HandOver handOver;
     private final Blacklist blacklist;
     private final RemoteGrants grants;
-    private final Recall recall;
+    private final NodesFileRecovery fileRecovery;
     private final VoterChange voters;
     private final InSyncSets inSync;
     private final OwnerComparison comparison;
 
     /** The last ping of each primary whose pledge waits for a save. */
-    private final Map<Node, OpenPing> openPings = new LinkedHashMap<>();
+    private final Map<Node, DeferredPing> deferredPings = new LinkedHashMap<>();
 
-    private record OpenPing(Link link, BusMessage.Heartbeat ping) {}
+    private record DeferredPing(Link link, BusMessage.Heartbeat ping) {}
 
-    Reception(
+    MessageHandler(
             ClusterState state,
             Links links,
             Messages messages,
             Membership membership,
-            Duplicates duplicates,
+            DuplicateDetector duplicates,
             FailureDetector failures,
-            RollCall rollCall,
+            VoterProbe voterProbe,
             SlotClaims claims,
             Epochs epochs,
             Votes votes,
@@ -91,7 +91,7 @@ final class Reception {
             HandOver handOver,
             Blacklist blacklist,
             RemoteGrants grants,
-            Recall recall,
+            NodesFileRecovery fileRecovery,
             VoterChange voters,
             InSyncSets inSync) {
         this.state = state;
@@ -100,7 +100,7 @@ final class Reception {
         this.membership = membership;
         this.duplicates = duplicates;
         this.failures = failures;
-        this.rollCall = rollCall;
+        this.voterProbe = voterProbe;
         this.claims = claims;
         this.epochs = epochs;
         this.votes = votes;
@@ -110,7 +110,7 @@ final class Reception {
         this.handOver = handOver;
         this.blacklist = blacklist;
         this.grants = grants;
-        this.recall = recall;
+        this.fileRecovery = fileRecovery;
         this.voters = voters;
         this.inSync = inSync;
         this.comparison = new OwnerComparison(state, messages);
@@ -121,7 +121,7 @@ final class Reception {
         Node sender = member(message.header());
         if (sender != null && state.voters.list().isNamed()
                 && (!message.header().has(BusHeader.COUNTS_NAMED_VOTERS) || voters.isOfAnotherCluster(sender, message))) {
-            // gossip has brought a node that counts other majorities, and it is soon regarded as failed
+            // gossip has introduced a node that counts different majorities; it will soon be marked as failed
             return;
         }
         if (sender != null && (!duplicates.admits(link, sender, message.header()) || (link.inbound && !links.identify(link, sender)))) {
@@ -130,55 +130,55 @@ final class Reception {
         if (sender != null && link.node == sender) {
             fromMember(link, sender, message);
         } else if (message instanceof BusMessage.Heartbeat heartbeat && link.inbound) {
-            fromStranger(link, heartbeat);
+            fromUnknownNode(link, heartbeat);
         } else if (message instanceof BusMessage.Heartbeat heartbeat) {
-            fromAnother(link, heartbeat);
+            fromUnexpectedNode(link, heartbeat);
         }
     }
 
     private void fromMember(Link link, Node sender, BusMessage message) {
         sender.dataReceivedMs = state.nowMs;
-        links.signOfLife(sender);
-        boolean believed = !recall.mayHaveForgotten(sender, message.header());
-        boolean news = isNews(sender, link, message.header()) && believed;
-        voters.heard(link, sender, message, news);
-        recall.heard(link, sender, message);
-        if (believed) {
-            // Epochs only grow, so an old message does no harm here. A request for votes waits for the disk and may arrive after
-            // newer messages. It needs its epoch to count.
-            epochs.heard(sender, message.header());
+        links.resetBackoff(sender);
+        boolean trusted = !fileRecovery.mayHaveForgotten(sender, message.header());
+        boolean newest = isNewest(sender, link, message.header()) && trusted;
+        voters.onMessage(link, sender, message, newest);
+        fileRecovery.onMessage(link, sender, message);
+        if (trusted) {
+            // Epochs only grow, so an old message is harmless here. A vote request waits for a save and may arrive after newer messages,
+            // but its epoch must still count.
+            epochs.onMessage(sender, message.header());
         }
-        inSync.heard(sender, message, news);
-        if (news) {
+        inSync.onMessage(sender, message, newest);
+        if (newest) {
             sender.historyEpoch = historyEpoch(sender, message);
             sender.offset = message.header().offset();
             sender.offsetOfPrimary = message.header().isPrimary();
-            safety.heard(sender, message.header());
-            failures.heard(sender);
-            manual.heard(sender, message.header());
-            election.heard(sender);
+            safety.onMessage(sender, message.header());
+            failures.onMessage(sender);
+            manual.onMessage(sender, message.header());
+            election.onMessage(sender);
         }
         switch (message) {
-            case BusMessage.Heartbeat heartbeat -> heartbeat(link, sender, heartbeat, news);
-            case BusMessage.Fail fail -> failures.told(fail, sender);
+            case BusMessage.Heartbeat heartbeat -> heartbeat(link, sender, heartbeat, newest);
+            case BusMessage.Fail fail -> failures.onFail(fail, sender);
             case BusMessage.Update update -> claims.updated(update);
             case BusMessage.FailoverAuthRequest request -> {
-                election.rivalAsked(sender, request.header());
-                votes.requested(sender, request.header(), link);
+                election.onCompetingRequest(sender, request.header());
+                votes.onRequest(sender, request.header(), link);
             }
             case BusMessage.FailoverAuthAck vote -> {
-                if (!safety.reelection().voted(sender, vote.header())) {
-                    election.voted(sender, vote.header());
+                if (!safety.reelection().onVote(sender, vote.header())) {
+                    election.onVote(sender, vote.header());
                 }
             }
-            case BusMessage.MfStart _ -> manual.requested(sender);
+            case BusMessage.MfStart _ -> manual.onPauseRequest(sender);
             case BusMessage.Publish _, BusMessage.Module _ -> {
-                // That the sender lives is all they say to the machine.
+                // For the state machine, these only show that the sender is alive.
             }
         }
     }
 
-    /** The header has no room for the epoch of an old history. It is then in some heartbeats, and holds until the offset changes. */
+    /** The header has no space for the epoch of an old history. Some heartbeats then carry it, and it is valid until the offset changes. */
     private static long historyEpoch(Node sender, BusMessage message) {
         if (message instanceof BusMessage.Heartbeat heartbeat) {
             for (PingExtension extension : heartbeat.extensions()) {
@@ -188,50 +188,47 @@ final class Reception {
             }
         }
         BusHeader header = message.header();
-        long told = header.stamp() == null ? ReplicationStatus.NO_EPOCH : header.stamp().historyEpoch();
-        return told == ReplicationStatus.NO_EPOCH && header.offset() == sender.offset ? sender.historyEpoch : told;
+        long stamped = header.stamp() == null ? ReplicationStatus.NO_EPOCH : header.stamp().historyEpoch();
+        return stamped == ReplicationStatus.NO_EPOCH && header.offset() == sender.offset ? sender.historyEpoch : stamped;
     }
 
-    /** The member that a message names as its sender. Null for a stranger and for this node itself. */
+    /** The member that a message names as its sender; null for an unknown node and for this node itself. */
     private @Nullable Node member(BusHeader header) {
         Node sender = state.node(header.sender());
         return sender == null || sender == state.myself || sender.is(NodeFlag.HANDSHAKE) ? null : sender;
     }
 
-    /**
-     * A node that is not a member, or this node itself, has connected: it gets an answer, and is met in turn if it asks for
-     * that.
-     */
-    private void fromStranger(Link link, BusMessage.Heartbeat heartbeat) {
+    /** Handles a heartbeat from a node that is no member, or from this node itself. It gets a reply, and a MEET starts a handshake. */
+    private void fromUnknownNode(Link link, BusMessage.Heartbeat heartbeat) {
         if (heartbeat.type() == MessageType.PONG) {
             return;
         }
         boolean meet = heartbeat.type() == MessageType.MEET;
         membership.learnOwnAddress(link, meet);
         if (meet && !heartbeat.header().sender().equals(state.myself.id)) {
-            membership.metBy(heartbeat, link);
+            membership.onMeet(heartbeat, link);
         }
-        if (voters.fixesMembers()) {
-            // the stranger connects again with its next tick
+        if (voters.isMembershipFrozen()) {
+            // the unknown node reconnects with its next tick
             links.close(link);
         } else if (membership.admits(heartbeat)) {
-            // with an answer, a refused node would regard itself as a member
+            // with a reply, a refused node would regard itself as a member
             messages.introduce(link, heartbeat.header());
         }
     }
 
-    /** Another node than the expected one answers: a handshake is complete, or another node now has this address. */
-    private void fromAnother(Link link, BusMessage.Heartbeat heartbeat) {
+    /** Handles a reply from a node with an unexpected ID: a handshake is complete, or a different node now has this address. */
+    private void fromUnexpectedNode(Link link, BusMessage.Heartbeat heartbeat) {
         Node node = link.peer();
         if (!node.is(NodeFlag.HANDSHAKE)) {
             state.out.log(Output.Level.DEBUG, "PONG contains mismatching sender ID. About node " + node);
-            membership.loseAddress(link);
-            if (links.isGone(node)) {
+            membership.clearAddress(link);
+            if (links.isDisconnected(node)) {
                 failures.refused(node);
             }
-        } else if (voters.fixesMembers()) {
+        } else if (voters.isMembershipFrozen()) {
             links.close(link);
-        } else if (membership.shakeHands(link, heartbeat)) {
+        } else if (membership.completeHandshake(link, heartbeat)) {
             fromMember(link, node, heartbeat);
         }
     }
@@ -241,11 +238,11 @@ final class Reception {
      * messages after another connection has delivered newer ones. If a node has restarted, the order of the connections shows
      * which process is the newer one.
      */
-    private boolean isNews(Node sender, Link link, BusHeader header) {
+    private boolean isNewest(Node sender, Link link, BusHeader header) {
         BusHeader.Stamp stamp = header.stamp();
-        BusHeader.Stamp before = sender.newest;
+        BusHeader.Stamp before = sender.lastStamp;
         if (stamp == null) {
-            if (before != null && link.order > sender.newestLinkOrder) {
+            if (before != null && link.order > sender.lastLinkOrder) {
                 sender.becameForeign();
                 safety.becameForeign(sender);
             }
@@ -253,7 +250,7 @@ final class Reception {
         }
         boolean sameProcess = before != null && before.boot() == stamp.boot();
         boolean older = before != null
-                && (sameProcess ? stamp.sequence() <= before.sequence() : link.order <= sender.newestLinkOrder);
+                && (sameProcess ? stamp.sequence() <= before.sequence() : link.order <= sender.lastLinkOrder);
         if (older) {
             return false;
         }
@@ -261,81 +258,81 @@ final class Reception {
             sender.copy = null;
             state.out.add(new Output.Restarted(sender.id));
         }
-        sender.newest = stamp;
-        sender.newestLinkOrder = sameProcess ? Math.max(sender.newestLinkOrder, link.order) : link.order;
+        sender.lastStamp = stamp;
+        sender.lastLinkOrder = sameProcess ? Math.max(sender.lastLinkOrder, link.order) : link.order;
         return true;
     }
 
-    private void heartbeat(Link link, Node sender, BusMessage.Heartbeat heartbeat, boolean news) {
+    private void heartbeat(Link link, Node sender, BusMessage.Heartbeat heartbeat, boolean newest) {
         BusHeader header = heartbeat.header();
         if (link.inbound && heartbeat.type() != MessageType.PONG) {
             membership.learnOwnAddress(link, heartbeat.type() == MessageType.MEET);
         }
-        if (news && link.inbound && heartbeat.type() == MessageType.PING) {
+        if (newest && link.inbound && heartbeat.type() == MessageType.PING) {
             membership.updateAddress(sender, link, header);
         }
         link.readsShortHeaders = header.readsShortHeaders();
-        boolean answer = !link.inbound && heartbeat.type() == MessageType.PONG;
-        boolean sure = header.stamp() != null && header.stamp().sure();
-        if (answer && !sure) {
-            answered(sender);
-            membership.answered(sender, header);
-            safety.answered(sender, header);
+        boolean isReply = !link.inbound && heartbeat.type() == MessageType.PONG;
+        boolean confirming = header.stamp() != null && header.stamp().confirmation();
+        if (isReply && !confirming) {
+            onPong(sender);
+            membership.onPong(sender, header);
+            safety.onPong(sender, header);
         }
-        heartbeat.gossip().forEach(safety.unresolved()::heardOf);
-        election.told(heartbeat);
-        grants(sender, heartbeat, news);
-        if (answer && sure && comparison.informConfirmer(link, heartbeat)) {
-            handOver.answered(sender, header);
-            claims.answered(sender, header);
-            inSync.confirmed(sender, header);
+        heartbeat.gossip().forEach(safety.unresolved()::onGossip);
+        election.onHeartbeat(heartbeat);
+        updateGrants(sender, heartbeat, newest);
+        if (isReply && confirming && comparison.updateConfirmer(link, heartbeat)) {
+            handOver.onPong(sender, header);
+            claims.onPong(sender, header);
+            inSync.onConfirmation(sender, header);
         }
-        if (news) {
+        if (newest) {
             Node predecessor = sender.primary;
-            role(sender, header);
-            slots(link, sender, header, predecessor);
+            updateRole(sender, header);
+            updateSlots(link, sender, header, predecessor);
             sender.claimOnlyAnnounced = false;
-            epochs.partFrom(sender, header.configEpoch());
-            votes.heardFrom(sender);
+            epochs.resolveCollision(sender, header.configEpoch());
+            votes.onReply(sender);
             for (GossipEntry entry : heartbeat.gossip()) {
                 gossip(sender, entry);
             }
             extensions(link, sender, heartbeat);
-            safety.stepDown().told(sender, heartbeat);
-            rollCall.heard(link, heartbeat);
+            safety.stepDown().onHeartbeat(sender, heartbeat);
+            voterProbe.onHeartbeat(link, heartbeat);
         } else if (heartbeat.extensions().isEmpty()) {
             // an UPDATE about these nodes may follow
-            heartbeat.gossip().stream().filter(entry -> state.node(entry.id()) == null).forEach(membership::heardOf);
+            heartbeat.gossip().stream().filter(entry -> state.node(entry.id()) == null).forEach(membership::onGossip);
         }
-        comparison.heard(link, sender, heartbeat);
-        voters.told(link, sender, heartbeat);
+        comparison.onHeartbeat(link, sender, heartbeat);
+        voters.onHeartbeat(link, sender, heartbeat);
         if (heartbeat.type() != MessageType.PONG) {
-            answer(link, sender, heartbeat, sure);
+            answer(link, sender, heartbeat, confirming);
         }
     }
 
-    private void answer(Link link, Node sender, BusMessage.Heartbeat ping, boolean sure) {
-        boolean informed = comparison.informAsker(link, sender, ping);
-        if (sure && (informed || handOver.confirmsAsReplica(sender)) && handOver.agrees(sender, ping.header())) {
-            messages.confirmation(link, ping);
+    private void answer(Link link, Node sender, BusMessage.Heartbeat ping, boolean confirming) {
+        boolean informed = comparison.updateRequester(link, sender, ping);
+        if (confirming && (informed || handOver.confirmsAsReplica(sender)) && handOver.agrees(sender, ping.header())) {
+            messages.sendConfirmation(link, ping);
             return;
         }
-        int pledgeMs = informed ? safety.pledges().give(sender, ping.header()) : 0;
-        if (pledgeMs == 0 && informed && !sure && safety.pledges().awaitsSave(sender, ping.header())) {
-            // A primary counts one answer to a ping, and would ask again only with a later tick. So this pong does not name the ping.
-            openPings.put(sender, new OpenPing(link, ping));
-            messages.signOfLife(link, ping);
+        int pledgeMs = informed ? safety.pledges().grant(sender, ping.header()) : 0;
+        if (pledgeMs == 0 && informed && !confirming && safety.pledges().awaitsSave(sender, ping.header())) {
+            // A primary counts one reply per ping, and would ping again only with a later tick. So this pong does not identify the ping.
+            deferredPings.put(sender, new DeferredPing(link, ping));
+            messages.interimPong(link, ping);
         } else {
             messages.answer(link, sender, ping, pledgeMs);
         }
     }
 
-    /** A save has ended. Answers the pings that have waited for it, as if they had arrived only now. */
+    /** Called when a save has completed. Replies to the pings that have waited for it, as if they had just arrived. */
     void saved() {
-        for (Iterator<Map.Entry<Node, OpenPing>> each = openPings.entrySet().iterator(); each.hasNext(); ) {
-            Map.Entry<Node, OpenPing> entry = each.next();
+        for (Iterator<Map.Entry<Node, DeferredPing>> each = deferredPings.entrySet().iterator(); each.hasNext(); ) {
+            Map.Entry<Node, DeferredPing> entry = each.next();
             Node sender = entry.getKey();
-            OpenPing open = entry.getValue();
+            DeferredPing open = entry.getValue();
             if (sender.inbound != open.link) {
                 each.remove();
             } else if (!safety.pledges().awaitsSave(sender, open.ping.header())) {
@@ -345,21 +342,21 @@ final class Reception {
         }
     }
 
-    private void answered(Node node) {
+    private void onPong(Node node) {
         node.pongReceivedMs = state.nowMs;
         if (node.pingSentMs != 0) {
             node.answeredPingSentMs = node.pingSentMs;
             node.pingSentMs = 0;
         }
-        links.answered(node);
-        failures.answered(node);
+        links.onPong(node);
+        failures.onPong(node);
     }
 
-    private void role(Node sender, BusHeader header) {
+    private void updateRole(Node sender, BusHeader header) {
         if (header.is(NodeFlag.NOFAILOVER)
                 ? sender.flags.add(NodeFlag.NOFAILOVER)
                 : sender.flags.remove(NodeFlag.NOFAILOVER)) {
-            state.changedSoft();
+            state.changedLazySave();
         }
         if (header.primary() == null) {
             claims.promote(sender);
@@ -368,10 +365,10 @@ final class Reception {
         }
     }
 
-    private void slots(Link link, Node sender, BusHeader header, @Nullable Node predecessor) {
+    private void updateSlots(Link link, Node sender, BusHeader header, @Nullable Node predecessor) {
         Node claimant = sender.isPrimary() ? sender : sender.primary;
         if (claimant != null && claimant != sender && hasMissedEpoch(claimant, header)) {
-            // The replica may have been excluded. It could neither say why it gets no votes, nor take over by order.
+            // The replica may have been excluded. It could neither report why it gets no votes, nor take over in a manual failover.
             messages.update(link, claimant);
         }
         if (claimant == null || (claimant.slots().equals(header.slots()) && state.abandoned().isEmpty())) {
@@ -380,13 +377,13 @@ final class Reception {
         if (sender.isPrimary()) {
             claims.claimed(sender, header.configEpoch(), header.slots(), predecessor);
         } else if (header.slots().isEmpty() && header.stamp() != null && claimant.isFailing() && claimant.ownsSlots()) {
-            // The replica has missed the first slots of its primary, and would never stand for election.
+            // The replica has missed the first slots of its primary, and would never campaign.
             messages.update(link, claimant);
         }
         claims.correct(link, claimant, header.configEpoch(), header.slots());
     }
 
-    /** Whether a replica of Granary names an earlier config epoch of its primary than this node knows. */
+    /** Whether a Granary replica reports an earlier config epoch of its primary than this node knows. */
     private boolean hasMissedEpoch(Node primary, BusHeader header) {
         return header.stamp() != null && primary != state.myself && primary.ownsSlots() && header.configEpoch() < primary.configEpoch();
     }
@@ -394,35 +391,35 @@ final class Reception {
     private void gossip(Node sender, GossipEntry entry) {
         Node node = state.node(entry.id());
         if (node == null) {
-            membership.heardOf(entry);
+            membership.onGossip(entry);
         } else if (node != state.myself && !node.is(NodeFlag.HANDSHAKE)) {
             failures.reported(node, sender, entry);
-            failures.heardOf(node, entry);
-            // If the node is connected to this one, its own address counts. Others may have heard of it before it moved.
-            boolean sought = node.isFailing() || (node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node));
-            if (sought && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
-                membership.heardOfMove(node, entry);
+            failures.onGossip(node, entry);
+            // If the node is connected to this one, its own address counts. Gossip about it may predate its move.
+            boolean needsAddress = node.isFailing() || (node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node));
+            if (needsAddress && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
+                membership.onAddressGossip(node, entry);
             }
         }
     }
 
-    /** Called before the answer to a confirmation request, so that a node that confirms a grant also knows it. */
-    private void grants(Node sender, BusMessage.Heartbeat heartbeat, boolean news) {
+    /** Called before the reply to a confirmation request, so that a node that confirms a grant also knows it. */
+    private void updateGrants(Node sender, BusMessage.Heartbeat heartbeat, boolean newest) {
         if (heartbeat.header().stamp() == null || !heartbeat.describesSender()) {
             return;
         }
-        List<SlotGrant> told = new ArrayList<>();
+        List<SlotGrant> received = new ArrayList<>();
         for (PingExtension extension : heartbeat.extensions()) {
             if (extension instanceof PingExtension.Granted(SlotGrant grant)) {
-                told.add(grant);
+                received.add(grant);
             }
         }
-        grants.heard(sender, heartbeat.header(), told, news && !recall.mayLackGrants(heartbeat.header()));
+        grants.onGrants(sender, heartbeat.header(), received, newest && !fileRecovery.mayLackGrants(heartbeat.header()));
     }
 
     /**
-     * Handles the extensions of a message. A sender that supports extensions but has sent none does not know yet that this node
-     * supports them. So the missing names mean nothing, and this node sends its own names at once.
+     * Handles the extensions of a message. A sender that supports extensions but has sent none does not know yet that this node supports
+     * them. The missing names then mean nothing, and this node sends its own names at once.
      */
     private void extensions(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
         boolean reads = heartbeat.header().has(BusHeader.EXTENSIONS);
@@ -448,17 +445,17 @@ final class Reception {
             switch (extension) {
                 case PingExtension.Hostname named -> hostname = named.name();
                 case PingExtension.HumanName named -> humanName = named.name();
-                case PingExtension.Zone told -> zone = told.name();
-                case PingExtension.Priority told -> priority = told.value();
-                case PingExtension.ClientPort told -> clientAddress = clientAddress.with(told);
-                case PingExtension.ClientIp told -> clientAddress = clientAddress.with(told);
-                case PingExtension.ShardId told -> {
-                    shard = told.id();
+                case PingExtension.Zone sent -> zone = sent.name();
+                case PingExtension.Priority sent -> priority = sent.value();
+                case PingExtension.ClientPort sent -> clientAddress = clientAddress.with(sent);
+                case PingExtension.ClientIp sent -> clientAddress = clientAddress.with(sent);
+                case PingExtension.ShardId sent -> {
+                    shard = sent.id();
                     sender.shardEpoch = heartbeat.header().isPrimary() ? heartbeat.header().configEpoch() : 0;
                 }
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
-                case PingExtension.EventInterest told -> eventInterest = told.names();
-                case PingExtension.SharedVersion told -> sharedVersion = told.version();
+                case PingExtension.EventInterest sent -> eventInterest = sent.names();
+                case PingExtension.SharedVersion sent -> sharedVersion = sent.version();
                 case PingExtension.Granted _, PingExtension.OfOwners _, PingExtension.ShardMember _, PingExtension.HistoryEpoch _,
                         PingExtension.Vouched _ -> {
                     // other steps handle these; grants and owners count in an old message, too
@@ -466,7 +463,7 @@ final class Reception {
             }
         }
         if (!eventInterest.equals(sender.eventInterest) || !sharedVersion.equals(sender.sharedVersion)) {
-            // the driver asks for both with its ticks
+            // the driver polls both with its ticks
             state.keepTicking();
         }
         sender.eventInterest = eventInterest;

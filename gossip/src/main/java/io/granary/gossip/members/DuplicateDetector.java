@@ -13,51 +13,52 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a member that has moved from a second process with its ID. Both connect from a new place, and with a new boot stamp.
+ * Distinguishes a member that has moved from a second process with the same ID. Both connect from a new address, with a new boot ID.
  *
- * <p>This node then pings the old address, and closes the connections of the new process meanwhile. If the old address has no link or stays
- * silent, the member has moved. If another process answers this ping, both have run at the same time. This node keeps the one that it
- * knows, and ignores the duplicate until that ends. So a clone does not step in while the original restarts.
+ * <p>This node then pings the old address, and closes the connections of the new process meanwhile. If the old address has no link or does
+ * not reply, the member has moved. If another process replies, both have been running at the same time. This node keeps the process that it
+ * knows, and ignores the duplicate until it exits, so a clone cannot take over while the original restarts.
  *
- * <p>The process that answers at the address in the table is always the member. So CLUSTER MEET and gossip can correct a wrong choice.
+ * <p>The process that replies at the address in the node table is always the member, so CLUSTER MEET and gossip can correct a wrong
+ * decision.
  */
-public final class Duplicates {
+public final class DuplicateDetector {
 
-    /** After its own start, this node waits so long for a connection to the old address. All nodes may have moved. */
+    /** After its own start, this node waits this long for a connection to the old address. All nodes may have moved. */
     private static final long CONNECT_MS = 1000;
-    /** A duplicate replaces its unanswered connections. It has ended if it has none for so long. */
-    private static final long GONE_MS = 3000;
+    /** A duplicate reconnects when it gets no reply. It has exited if it has had no connection for this long. */
+    private static final long EXIT_TIMEOUT_MS = 3000;
     private static final int SUSPECTS_MAX = 1024;
 
     private static final class Suspect {
         private final NodeId id;
-        /** The sequence number of this node's last message before it heard the suspect. */
-        private final long heardAt;
+        /** The sequence number of this node's last message before the suspect appeared. */
+        private final long firstSequence;
         private boolean proven;
-        /** Null until the process has connected after the proof. Earlier messages may be the last ones of a process that has ended. */
+        /** Null until the process has connected after the proof. Earlier messages may be the last ones of a process that has exited. */
         private @Nullable Duplicate duplicate;
         private long link;
         private long connectedMs;
 
-        Suspect(NodeId id, long heardAt) {
+        Suspect(NodeId id, long firstSequence) {
             this.id = id;
-            this.heardAt = heardAt;
+            this.firstSequence = firstSequence;
         }
     }
 
     private final ClusterState state;
     private final Links links;
     private final Messages messages;
-    /** By their boot stamps, the oldest first. */
+    /** By boot ID, oldest first. */
     private final SequencedMap<Long, Suspect> suspects = new LinkedHashMap<>();
 
-    public Duplicates(ClusterState state, Links links, Messages messages) {
+    public DuplicateDetector(ClusterState state, Links links, Messages messages) {
         this.state = state;
         this.links = links;
         this.messages = messages;
     }
 
-    /** Whether a message with the ID of a member counts as one of this member. */
+    /** Whether a message with the ID of a member is accepted as coming from that member. */
     public boolean admits(Link link, Node member, BusHeader header) {
         BusHeader.Stamp stamp = header.stamp();
         if (stamp == null || (link.inbound && link.node == member)) {
@@ -65,7 +66,7 @@ public final class Duplicates {
         }
         if (!link.inbound) {
             if (link.node == member && !suspects.isEmpty()) {
-                answered(member, stamp);
+                onPong(member, stamp);
             }
             return true;
         }
@@ -74,7 +75,8 @@ public final class Duplicates {
             ignore(suspect, link, header);
             return false;
         }
-        if ((member.newest != null && member.newest.boot() == stamp.boot()) || !isElsewhere(link, member, header) || !mayAnswer(member)) {
+        if ((member.lastStamp != null && member.lastStamp.boot() == stamp.boot()) || !hasOtherAddress(link, member, header)
+                || !mayAnswer(member)) {
             suspects.remove(stamp.boot());
             return true;
         }
@@ -84,31 +86,31 @@ public final class Duplicates {
         }
         Link own = member.openLink();
         if (own != null) {
-            messages.inquire(own, false);
+            messages.probe(own, false);
         }
         links.close(link);
         return false;
     }
 
-    private void answered(Node member, BusHeader.Stamp answer) {
-        suspects.remove(answer.boot());
+    private void onPong(Node member, BusHeader.Stamp reply) {
+        suspects.remove(reply.boot());
         for (Suspect suspect : suspects.values()) {
-            suspect.proven |= suspect.id.equals(member.id) && answer.answered() > suspect.heardAt;
+            suspect.proven |= suspect.id.equals(member.id) && reply.replyTo() > suspect.firstSequence;
         }
     }
 
-    /** The connection stays open, because the duplicate would make a new one with each tick. */
+    /** The connection stays open, because the duplicate would otherwise reconnect with each tick. */
     private void ignore(Suspect suspect, Link link, BusHeader header) {
         suspect.link = link.number;
         suspect.connectedMs = state.nowMs;
         if (suspect.duplicate == null) {
             suspect.duplicate = new Duplicate(suspect.id, link.peerIp, header.port());
             state.warning("Ignoring the process at " + suspect.duplicate.address() + ": it has the ID " + suspect.id
-                    + " of a node that still answers. Stop it, or start it with an empty folder");
+                    + " of a node that still answers. Stop it, or start it with an empty directory");
         }
     }
 
-    private static boolean isElsewhere(Link link, Node member, BusHeader header) {
+    private static boolean hasOtherAddress(Link link, Node member, BusHeader header) {
         return !member.ip.equals(header.ip().isEmpty() ? link.peerIp : header.ip()) || member.busPort != header.busPort()
                 || (member.inbound != null && !member.inbound.peerIp.equals(link.peerIp));
     }
@@ -133,7 +135,7 @@ public final class Duplicates {
             return List.of();
         }
         return suspects.values().stream().<Duplicate>mapMulti((suspect, found) -> {
-            if (suspect.duplicate != null && state.nowMs - suspect.connectedMs < GONE_MS) {
+            if (suspect.duplicate != null && state.nowMs - suspect.connectedMs < EXIT_TIMEOUT_MS) {
                 found.accept(suspect.duplicate);
             }
         }).toList();

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * The operator commands that change roles: CLUSTER REPLICATE, CLUSTER FAILOVER, and the part of CLUSTER RESET that ends
  * replication.
  */
-public final class FailoverOrders {
+public final class FailoverCommands {
 
     private final ClusterState state;
     private final OwnRole role;
     private final ManualFailover manual;
     private final Epochs epochs;
 
-    public FailoverOrders(ClusterState state, OwnRole role, ManualFailover manual, Epochs epochs) {
+    public FailoverCommands(ClusterState state, OwnRole role, ManualFailover manual, Epochs epochs) {
         this.state = state;
         this.role = role;
         this.manual = manual;
@@ -27,10 +27,10 @@ public final class FailoverOrders {
     }
 
     /** Executes CLUSTER REPLICATE. Returns the reason for a refusal, or null. */
-    public @Nullable String replicate(OperatorRequest.Replicate order) {
-        Node node = state.node(order.id());
+    public @Nullable String replicate(OperatorRequest.Replicate request) {
+        Node node = state.node(request.id());
         if (node == null) {
-            return "Unknown node " + order.id();
+            return "Unknown node " + request.id();
         }
         if (node == state.myself) {
             return "Can't replicate myself";
@@ -41,7 +41,7 @@ public final class FailoverOrders {
         if (node.isReplica()) {
             return "I can only replicate a master, not a replica.";
         }
-        if (state.myself.isPrimary() && (state.myself.slotCount() > 0 || order.keysHeld())) {
+        if (state.myself.isPrimary() && (state.myself.slotCount() > 0 || request.keysHeld())) {
             return "To set a master the node must be empty and without assigned slots.";
         }
         role.follow(node);
@@ -67,8 +67,8 @@ public final class FailoverOrders {
             }
             case FORCE -> {
                 if (!state.data.replication().synced()) {
-                    return "This replica was never in step with its master and has none of its data. "
-                            + "Use CLUSTER FAILOVER TAKEOVER to let it take over all the same";
+                    return "This replica has never synchronized with its master and has none of its data. "
+                            + "Use CLUSTER FAILOVER TAKEOVER to promote it anyway";
                 }
                 manual.force();
                 warnOfLoss(kind, primary);
@@ -78,19 +78,19 @@ public final class FailoverOrders {
                 warnOfLoss(kind, primary);
                 epochs.bump();
                 state.failover.forced = true;
-                role.succeed(primary, primary.slots());
+                role.replace(primary, primary.slots());
             }
         }
         return null;
     }
 
-    /** These orders overrule the write quorum. The offsets of the other nodes are those of their last messages. */
+    /** These commands bypass the write quorum. The offsets of the other nodes are those of their last messages. */
     private void warnOfLoss(OperatorRequest.FailoverKind kind, Node primary) {
         if (state.settings.replicas().writeQuorum()) {
             Node best = state.nodes().stream().filter(node -> node != state.myself && node.shard().equals(primary.shard()))
                     .max(Comparator.comparingLong(node -> node.offset)).orElse(primary);
-            state.warning("CLUSTER FAILOVER " + kind + " gives up the acknowledged writes after my offset " + state.myself.offset
-                    + ". Node " + best + " has last told the offset " + best.offset);
+            state.warning("CLUSTER FAILOVER " + kind + " discards the acknowledged writes after my offset " + state.myself.offset
+                    + ". Node " + best + " last reported offset " + best.offset);
         }
     }
 
@@ -102,9 +102,9 @@ public final class FailoverOrders {
         manual.reset();
         boolean replica = state.myself.isReplica();
         if (replica) {
-            role.lead();
+            role.becomePrimary();
             state.myself.shard(NodeId.randomHex(state.random));
-            // Other nodes know a replica by the config epoch of its primary, and would confirm no claim in a lower one.
+            // Other nodes know a replica by the config epoch of its primary, and would not confirm a claim in a lower one.
             epochs.bump();
         }
         return replica;

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-final class OperatorsTest {
+final class OperatorCommandsTest {
 
     private final Subject subject = Subject.fresh();
     private final String me = subject.gossip.myself().hex();

@@ -4,7 +4,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.Epochs;
-import io.granary.gossip.failover.FailoverOrders;
+import io.granary.gossip.failover.FailoverCommands;
 import io.granary.gossip.insync.InSyncSets;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
@@ -23,8 +23,8 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what operators ask of the cluster with CLUSTER commands, with Redis's words. */
-final class Operators {
+/** Executes the CLUSTER commands of operators, with the replies and errors of Redis. */
+final class OperatorCommands {
 
     /** The result of a request: the reply or the error, and whether the reply waits until the change is on disk. */
     private record Outcome(@Nullable String text, @Nullable String error, boolean waits) {
@@ -34,11 +34,11 @@ final class Operators {
         }
     }
 
-    /** SETSLOT NODE, or its rehearsal, while it waits for the voters. */
-    private record Claim(long number, OperatorRequest request, OperatorRequest.SetSlot set, long untilMs) {}
+    /** A SETSLOT NODE, or its dry run, that waits for the voters. */
+    private record Claim(long requestId, OperatorRequest request, OperatorRequest.SetSlot set, long deadlineMs) {}
 
-    private static final long MAJORITY_MS = 5000;
-    private static final String CHANGING_HANDS = "Slots of this node are changing hands, please " + Output.Answer.TRY_AGAIN;
+    private static final long MAJORITY_TIMEOUT_MS = 5000;
+    private static final String HAND_OVER_OPEN = "Slots of this node are changing hands, please " + Output.Answer.TRY_AGAIN;
     private static final String NO_MAJORITY = "No majority of masters has answered, please " + Output.Answer.TRY_AGAIN;
     private static final Outcome OK = new Outcome("OK", null);
     private static final Outcome KNOWN = new Outcome("OK", null, false);
@@ -49,7 +49,7 @@ final class Operators {
     private final Membership membership;
     private final FailureDetector failures;
     private final Epochs epochs;
-    private final FailoverOrders failovers;
+    private final FailoverCommands failovers;
     private final Blacklist blacklist;
     private final IgnoredClaims ignoredClaims;
     private final SlotMoves moves;
@@ -57,14 +57,14 @@ final class Operators {
     private final InSyncSets inSync;
     private final List<Claim> claims = new ArrayList<>();
 
-    Operators(
+    OperatorCommands(
             ClusterState state,
             Links links,
             Messages messages,
             Membership membership,
             FailureDetector failures,
             Epochs epochs,
-            FailoverOrders failovers,
+            FailoverCommands failovers,
             Blacklist blacklist,
             IgnoredClaims ignoredClaims,
             SlotMoves moves,
@@ -84,21 +84,21 @@ final class Operators {
         this.inSync = inSync;
     }
 
-    void asked(long number, OperatorRequest request) {
-        OperatorRequest meant = request instanceof OperatorRequest.Rehearse rehearsal ? rehearsal.request() : request;
-        if (meant instanceof OperatorRequest.SetSlot set && moves.needsMajority(set)) {
-            claims.add(new Claim(number, request, set, state.nowMs + MAJORITY_MS));
+    void onRequest(long requestId, OperatorRequest request) {
+        OperatorRequest effective = request instanceof OperatorRequest.Rehearse dryRun ? dryRun.request() : request;
+        if (effective instanceof OperatorRequest.SetSlot set && moves.needsMajority(set)) {
+            claims.add(new Claim(requestId, request, set, state.nowMs + MAJORITY_TIMEOUT_MS));
         } else {
-            answer(number, request, attempt(request));
+            answer(requestId, request, attempt(request));
         }
     }
 
-    /** To be called after every input. */
+    /** Called after every input. */
     void step() {
         claims.removeIf(claim -> {
-            Outcome outcome = state.nowMs > claim.untilMs ? error(NO_MAJORITY) : proceed(claim);
+            Outcome outcome = state.nowMs > claim.deadlineMs ? error(NO_MAJORITY) : proceed(claim);
             if (outcome != null) {
-                answer(claim.number, claim.request, outcome);
+                answer(claim.requestId, claim.request, outcome);
             }
             return outcome != null;
         });
@@ -116,12 +116,12 @@ final class Operators {
         return moves.awaitMajority(claim.set.slot()) ? null : OK;
     }
 
-    /** An operator's change is refused from the start while nothing can be stored. */
+    /** Refuses a change at once while the nodes file cannot be saved. */
     private Outcome attempt(OperatorRequest request) {
         if (isStored(request) && state.out.failure() != null && !(request instanceof OperatorRequest.FromPrimary)) {
             return new Outcome(null, state.out.saveError());
         }
-        return state.handOver.epochBound && changesOwnSlots(request) ? error(CHANGING_HANDS) : outcome(request);
+        return state.handOver.epochPinned && changesOwnSlots(request) ? error(HAND_OVER_OPEN) : outcome(request);
     }
 
     private static boolean isStored(OperatorRequest request) {
@@ -129,9 +129,9 @@ final class Operators {
                 || request instanceof OperatorRequest.StrayKeys);
     }
 
-    /** A change is answered when it is on disk. */
-    private void answer(long number, OperatorRequest request, Outcome outcome) {
-        Output.Answer answer = new Output.Answer(number, outcome.text, outcome.error);
+    /** Replies to a change only when it is on disk. */
+    private void answer(long requestId, OperatorRequest request, Outcome outcome) {
+        Output.Answer answer = new Output.Answer(requestId, outcome.text, outcome.error);
         if (isStored(request) && outcome.waits) {
             state.out.afterSave(answer);
         } else {
@@ -140,7 +140,7 @@ final class Operators {
     }
 
     private static boolean changesOwnSlots(OperatorRequest request) {
-        return (request instanceof OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) && changesOwnSlots(rehearsed))
+        return (request instanceof OperatorRequest.Rehearse(OperatorRequest.SetSlot checked) && changesOwnSlots(checked))
                 || request instanceof OperatorRequest.DelSlots
                 || request instanceof OperatorRequest.FlushSlots
                 || request instanceof OperatorRequest.SetSlotNode
@@ -162,12 +162,12 @@ final class Operators {
             case OperatorRequest.Reset reset -> reset(reset.hard());
             case OperatorRequest.SaveConfig _ -> saved();
             case OperatorRequest.CountFailureReports count -> countFailureReports(count.id());
-            case OperatorRequest.Replicate order -> done(failovers.replicate(order));
+            case OperatorRequest.Replicate command -> done(failovers.replicate(command));
             case OperatorRequest.ReplicateNoOne _ -> replicateNoOne();
-            case OperatorRequest.Failover order -> done(failovers.failover(order.kind()));
+            case OperatorRequest.Failover command -> done(failovers.failover(command.kind()));
             case OperatorRequest.SetSlot set -> setSlot(set);
-            case OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) -> done(moves.refusal(rehearsed));
-            case OperatorRequest.FromPrimary(OperatorRequest.SetSlot told) -> fromPrimary(told);
+            case OperatorRequest.Rehearse(OperatorRequest.SetSlot checked) -> done(moves.refusal(checked));
+            case OperatorRequest.FromPrimary(OperatorRequest.SetSlot replicated) -> fromPrimary(replicated);
             case OperatorRequest.StrayKeys(SlotSet slots) -> {
                 state.open.stray = slots;
                 yield OK;
@@ -212,8 +212,8 @@ final class Operators {
             }
             seen.set(slot);
         }
-        if (ignoredClaims.intersects(seen) && state.handOver.epochBound) {
-            return error(CHANGING_HANDS);
+        if (ignoredClaims.intersects(seen) && state.handOver.epochPinned) {
+            return error(HAND_OVER_OPEN);
         }
         for (int slot : slots) {
             state.open.importing.remove(slot);
@@ -253,7 +253,7 @@ final class Operators {
     private Outcome forget(String id) {
         Node node = state.node(id);
         if (node == null) {
-            // Another node may have told us to forget it a moment ago.
+            // Gossip may have removed the node a moment ago.
             return NodeId.isValid(id) && blacklist.contains(new NodeId(id)) ? OK : error("Unknown node " + id);
         }
         if (node == state.myself) {
@@ -263,7 +263,7 @@ final class Operators {
             return error("Can't forget my master!");
         }
         if (state.settings.replicas().writeQuorum() && (node.ownsSlots() || state.data.isBehind())) {
-            state.warning("CLUSTER FORGET gives up the acknowledged writes that only node " + node + " has");
+            state.warning("CLUSTER FORGET discards the acknowledged writes that only node " + node + " has");
         }
         blacklist.add(node.id);
         membership.remove(node);
@@ -284,7 +284,7 @@ final class Operators {
 
     private Outcome reset(boolean hard) {
         boolean replica = failovers.leaveShard();
-        for (Node node : state.nodesNow()) {
+        for (Node node : state.copyOfNodes()) {
             if (node != state.myself) {
                 membership.remove(node);
             }
@@ -297,7 +297,7 @@ final class Operators {
         state.open.clear();
         blacklist.clear();
         ignoredClaims.clear();
-        // under its old ID, this node would vote without knowing what it has decided
+        // under its old ID, this node would vote without a record of its decisions
         boolean named = state.voters.names(state.myself);
         voters.reset();
         inSync.reset();
@@ -307,7 +307,7 @@ final class Operators {
             state.rename(state.myself, NodeId.random(state.random));
             state.myself.shard(NodeId.randomHex(state.random));
             state.notice("Node hard reset, now I'm " + state.myself.id);
-            // Peers know our connections by the old name.
+            // Peers associate their inbound connections with the old ID.
             links.closeInbound();
         }
         return saved();
@@ -347,7 +347,7 @@ final class Operators {
     private Outcome fromPrimary(OperatorRequest.SetSlot request) {
         if (state.myself.isReplica()) {
             if (request instanceof OperatorRequest.SetSlotMigrating(_, String target) && NodeId.isValid(target)) {
-                membership.heardOfTarget(new NodeId(target));
+                membership.addMigrationTarget(new NodeId(target));
             }
             moves.fromPrimary(request);
         }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Elections in a shard whose primary waits for a majority before it acknowledges writes. The subject is one of its replicas. */
-final class SurveyTest {
+final class CompletenessCheckTest {
 
     private static final long EPOCH = 7;
 
@@ -281,7 +281,7 @@ final class SurveyTest {
         assertTrue(keepsAsking(false, 20).contains("send me CLUSTER FAILOVER FORCE"));
         assertFalse(leads());
         assertEquals("OK", subject.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE)));
-        assertTrue(keepsAsking(false, 1).contains("FORCE gives up the acknowledged writes after my offset 100"));
+        assertTrue(keepsAsking(false, 1).contains("FORCE discards the acknowledged writes after my offset 100"));
         assertTrue(leads());
     }
 

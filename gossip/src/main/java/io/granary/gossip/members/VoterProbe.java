@@ -12,14 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets the voters of a large cluster begin to measure a silence at about the same time.
+ * Synchronizes the failure detectors of the voters in a large cluster.
  *
- * <p>A voter suspects a node a node timeout after its own ping, and a FAIL needs a majority. In a large cluster, the pings of the voters
- * are spread over up to half a node timeout. If a third of the primaries is silent, the majority needs three of four remaining voters, and
- * would wait for the late ones. So a voter whose ping to another voter is overdue pings all voters, and tells them to do the same. It does
- * so at most once in half a node timeout, which is how often nodes ping each other anyway.
+ * <p>A voter suspects a node one node timeout after its own ping, and a FAIL needs a majority. In a large cluster, the pings of the voters
+ * are spread over up to half a node timeout. If a third of the primaries is down, the majority needs three quarters of the remaining
+ * voters, and would wait for the late ones. A voter whose ping to another voter is overdue therefore pings all voters, and prompts them to
+ * do the same. It does so at most once per half node timeout, the interval at which nodes ping each other anyway.
  */
-public final class RollCall {
+public final class VoterProbe {
 
     private static final long OVERDUE_MS = 300;
 
@@ -27,7 +27,7 @@ public final class RollCall {
     private final Messages messages;
     private long nextMs;
 
-    public RollCall(ClusterState state, Messages messages) {
+    public VoterProbe(ClusterState state, Messages messages) {
         this.state = state;
         this.messages = messages;
     }
@@ -42,10 +42,8 @@ public final class RollCall {
         }
     }
 
-    /**
-     * Joins the roll call of another voter. Its message is a pong without a ping, about one node that has not answered and does not fail.
-     */
-    public void heard(Link link, BusMessage.Heartbeat heartbeat) {
+    /** Joins the probe of another voter. Its prompt is an unsolicited pong about one node that has a pending ping and is not failing. */
+    public void onHeartbeat(Link link, BusMessage.Heartbeat heartbeat) {
         if (link.inbound && heartbeat.type() == MessageType.PONG && heartbeat.gossip().size() == 1 && mayBegin()) {
             GossipEntry entry = heartbeat.gossip().getFirst();
             if (entry.pingSentS() != 0 && !entry.is(NodeFlag.PFAIL) && !entry.is(NodeFlag.FAIL)) {
@@ -55,7 +53,7 @@ public final class RollCall {
     }
 
     private boolean mayBegin() {
-        return state.ownerCount() > Pinging.SMALL && state.voters.includesAsOwner(state.myself) && state.nowMs >= nextMs;
+        return state.ownerCount() > PingScheduler.SMALL_CLUSTER && state.voters.includesAsOwner(state.myself) && state.nowMs >= nextMs;
     }
 
     private boolean isOverdue(Node node) {
@@ -63,7 +61,7 @@ public final class RollCall {
                 && state.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs) > OVERDUE_MS;
     }
 
-    /** The links to the voters that have answered their last ping. */
+    /** The links to the voters that have replied to their last ping. */
     private List<Link> voters() {
         List<Link> links = new ArrayList<>();
         for (Node node : state.nodes()) {
@@ -78,6 +76,6 @@ public final class RollCall {
     private void ping(List<Link> voters) {
         nextMs = state.nowMs + state.settings.nodeTimeoutMs() / 2;
         state.keepTicking();
-        voters.forEach(link -> messages.inquire(link, false));
+        voters.forEach(link -> messages.probe(link, false));
     }
 }

@@ -6,22 +6,22 @@ import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a target that is asked to claim slots who owns these slots now. */
-final class RightToClaim {
+/** Checks who currently owns the slots that a target is asked to claim. */
+final class ClaimPrecondition {
 
     private final ClusterState state;
     private final Imports imports;
 
-    RightToClaim(ClusterState state, Imports imports) {
+    ClaimPrecondition(ClusterState state, Imports imports) {
         this.state = state;
         this.imports = imports;
     }
 
     /**
-     * Whether a slot still counts as the source's. Its owner is the source, or a node of the source's shard that has not got
-     * the slot in a later epoch than that of the grant or the source.
+     * Whether a slot still counts as the source's. Its owner is the source, or a node of the source's shard that has not acquired the slot
+     * in a later epoch than that of the grant or the source.
      */
-    private boolean isSources(Node owner, OperatorRequest.ClaimSlots step) {
+    private boolean belongsToSource(Node owner, OperatorRequest.ClaimSlots step) {
         Node source = state.node(step.source());
         return owner == source || (source != null && owner.shard().equals(source.shard())
                 && owner.configEpoch() < Math.max(step.epoch(), step.sourceEpoch()));
@@ -33,13 +33,13 @@ final class RightToClaim {
     }
 
     /**
-     * Returns which slot belongs to a node other than the source or the replaced target, or null. Such a slot is not this node's to
-     * claim or to refuse.
+     * Describes a slot that belongs to a node other than the source or the replaced target; null if there is none. This node may neither
+     * claim nor refuse such a slot.
      */
-    @Nullable String ownedOtherwise(OperatorRequest.ClaimSlots step) {
+    @Nullable String ownershipConflict(OperatorRequest.ClaimSlots step) {
         SlotSet claimed = step.slots().minus(state.abandoned());
         for (Node owner : state.ownersOf(claimed)) {
-            if (!isSources(owner, step) && !isReplacedTarget(owner, step)) {
+            if (!belongsToSource(owner, step) && !isReplacedTarget(owner, step)) {
                 int slot = owner.slots().and(claimed).next(0);
                 return "slot " + slot + " is " + (owner == state.myself ? "mine" : owner + "'s");
             }
@@ -48,12 +48,12 @@ final class RightToClaim {
     }
 
     /**
-     * Whether the slots have already been handed on: the source has none of them any more, and this node imports none for this
-     * job. Then a majority has confirmed the claim before, since the slots could not have been passed on otherwise. If another node of
-     * this shard has a slot, the answer is false: that may be the claim itself, which may not be confirmed yet. So it is for a
-     * successor of the source, because the source must keep its keys as long as it may be elected anew.
+     * Whether the slots have already moved on: the source has none of them any more, and this node imports none for this job. A majority
+     * has then confirmed the claim earlier, because the slots could not have moved on otherwise. The result is false if another node of
+     * this shard has a slot, because that may be the claim itself, which may not be confirmed yet. It is also false for a successor of the
+     * source, because the source must keep its keys while it may be re-elected.
      */
-    boolean hasGoneOn(OperatorRequest.ClaimSlots step) {
+    boolean haveMovedOn(OperatorRequest.ClaimSlots step) {
         if (imports.knows(step.job()) || step.slots().intersects(state.abandoned())) {
             return false;
         }
