@@ -196,7 +196,7 @@ final class GossipWatch {
                 return;
             }
             require(hasNamedMajority(id -> receiversOfVotes.get(new Vote(id, epoch)) == host), "is elected by too few named voters");
-            if (request.spares(request.primary())) {
+            if (request.awaitsPauseOf(request.primary())) {
                 long needed = pausedOffsets.getOrDefault(request.primary(), Long.MAX_VALUE);
                 require(offset >= needed, "takes over at offset " + offset + " from a primary that has paused at " + needed);
             }
