@@ -14,12 +14,11 @@ import java.util.concurrent.ThreadFactory;
  * <p><b>Why.</b> Linux lets a running thread keep its core for a slice of 1.4 to 3 ms before it looks for others, and looks
  * only at ticks of 1 to 4 ms. So an event loop that shares its core with a snapshot thread would answer milliseconds late,
  * again and again. Since Linux 6.12 a thread that asks for shorter slices takes the core when it wakes up, if it has had no
- * more than its share of it. So event loops ask for short slices. Background threads have a smaller share, and do not
- * interrupt another thread when they wake up. Earlier kernels do not know slices; the rest helps there, too.
+ * more than its share of it. So event loops ask for short slices. Long-running threads do not preempt another thread when they wake
+ * up, which also helps on earlier kernels.
  *
- * <p><b>Shares, not ranks.</b> Background work gets a quarter of a core that is wanted all the time, so that it ends, and
- * what it holds is soon free again. The JVM's compilers keep their share: with a smaller one, event loops waited up to 0.3
- * s for what a compiler held. This class asks only Linux, on processors whose system call numbers are known.
+ * <p><b>Only optional work gets a smaller share.</b> A nice value also favors every other process, so on a busy machine it would
+ * prolong work that clients or replicas wait for. This class supports only Linux, on processors whose system call numbers are known.
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/sched_setattr.2.html">sched_setattr(2)</a>
  */
@@ -28,7 +27,10 @@ public enum ThreadPriority {
     /** Serves clients: little at a time, but at once. */
     PROMPT(Calls.SCHED_OTHER, 0),
 
-    /** Works for seconds, while no client waits for the very next result: snapshots, loading, moves. */
+    /** Works for seconds with a fair share: snapshots, loading, slot migrations, TLS handshakes. */
+    BATCH(Calls.SCHED_BATCH, 0),
+
+    /** Does work that the node serves without, such as the JIT warm-up. It gets a quarter of a contended core. */
     BACKGROUND(Calls.SCHED_BATCH, 5);
 
     /** For how long any of them may have a core at a time, where others want it: the shortest that Linux grants. */

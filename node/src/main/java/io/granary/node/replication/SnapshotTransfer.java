@@ -67,7 +67,7 @@ final class SnapshotTransfer {
 
     /** Starts the thread that loads. */
     void start(SnapshotIntake intake, Outcome outcome, NodeThreads threads) {
-        threads.with(ThreadPriority.BACKGROUND).start("load-from-primary", () -> load(intake, outcome));
+        threads.with(ThreadPriority.BATCH).start("load-from-primary", () -> load(intake, outcome));
     }
 
     private void load(SnapshotIntake intake, Outcome outcome) {

@@ -71,10 +71,10 @@ public final class SlotMigrations implements AutoCloseable {
         settings.logLength().onChange(jobs::trim);
         imported = new ImportedSlots(services, steps);
         grants = new GrantPoller(services, steps);
-        workers = new Workers("slot-import-", IMPORT_THREADS, ThreadPriority.BACKGROUND, services.faults());
+        workers = new Workers("slot-import-", IMPORT_THREADS, ThreadPriority.BATCH, services.faults());
         services.condition().budget().ledger().count(
                 MemoryPart.MOVES, () -> exports.isEmpty() ? 0 : exports.values().stream().mapToLong(Export::memoryBytes).sum());
-        exporters = new Workers("slot-export-", EXPORTS_AT_ONCE, ThreadPriority.BACKGROUND, services.faults());
+        exporters = new Workers("slot-export-", EXPORTS_AT_ONCE, ThreadPriority.BATCH, services.faults());
         handOvers = new Workers("slot-hand-over-", HAND_OVER_THREADS, ThreadPriority.PROMPT, services.faults());
         requested = new RequestedImports(services, steps, jobs, workers);
         announcedNanos = services.clock().nanos();

@@ -44,7 +44,7 @@ public final class Snapshots implements AutoCloseable {
 
     public Snapshots(SnapshotServices services) {
         this.services = services;
-        threads = services.faults().threads().with(ThreadPriority.BACKGROUND);
+        threads = services.faults().threads().with(ThreadPriority.BATCH);
         services.spools().budget().ledger().count(MemoryPart.SNAPSHOT, () -> {
             RdbStream stream = current;
             return stream == null ? 0 : stream.waitingBytes();

@@ -87,7 +87,7 @@ public final class NodeTls implements AutoCloseable {
         users = configuration.choice("tls-auth-clients-user");
         complaints = new Complaints("%d more TLS handshakes failed", log, clock);
         clientHandshakes = new HandshakeTasks(Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-                "tls-clients-", threads.with(ThreadPriority.BACKGROUND));
+                "tls-clients-", threads.with(ThreadPriority.BATCH));
         peerHandshakes = new HandshakeTasks(1, "tls-peers-", threads);
         ChangeListener reload = this::reload;
         TEXTS.forEach(name -> configuration.text(name).onChange(reload));

@@ -2,8 +2,6 @@ package io.granary.node.priority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -16,22 +14,6 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(OS.LINUX)
 class ThreadPriorityTest {
 
-    private static final int SCHED_OTHER = 0;
-    private static final int SCHED_BATCH = 3;
-
-    /** The priority of a thread in the kernel: its nice value and its scheduling policy. */
-    private record Scheduling(int nice, int policy) {
-
-        private static final int NICE = 18;   // counted as in proc(5), less one
-        private static final int POLICY = 40;
-
-        private static Scheduling ofThisThread() throws Exception {
-            String stat = Files.readString(Path.of("/proc/thread-self/stat"));
-            String[] behindTheName = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-            return new Scheduling(Integer.parseInt(behindTheName[NICE - 2]), Integer.parseInt(behindTheName[POLICY - 2]));
-        }
-    }
-
     @Test
     @Tag("system")
     void workInTheBackgroundHasASmallerShareFromItsFirstStepOn() throws Exception {
@@ -40,7 +22,7 @@ class ThreadPriorityTest {
         Scheduling given = on(Executors.newSingleThreadExecutor(
                 ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().name("in the background"))));
 
-        assertThat(given).isEqualTo(new Scheduling(Math.min(19, own.nice() + 5), SCHED_BATCH));
+        assertThat(given).isEqualTo(new Scheduling(Math.min(19, own.nice() + 5), Scheduling.SCHED_BATCH));
     }
 
     @Test

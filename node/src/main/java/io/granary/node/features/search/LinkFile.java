@@ -58,7 +58,7 @@ public final class LinkFile implements AutoCloseable {
         this.name = name;
         this.log = log;
         this.faults = faults;
-        threads = faults.threads().with(ThreadPriority.BACKGROUND);
+        threads = faults.threads().with(ThreadPriority.BATCH);
     }
 
     private boolean isEnabled() {
