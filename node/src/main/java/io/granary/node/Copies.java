@@ -67,7 +67,7 @@ record Copies(
         appendOnlyFile.onSynced(() -> {
             replicas.acknowledgements().acknowledged();
             if (replicas.quorum().takeWaitForDisk()) {
-                replication.after(0, replicas.quorum()::look);
+                replication.after(0, replicas.quorum()::update);
             }
             replication.onDiskChanged();
         });

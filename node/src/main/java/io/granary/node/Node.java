@@ -191,7 +191,7 @@ public final class Node implements Server {
                 }
             }
             loops.each(() -> clients.channels().own().endShardChannels(slots));
-            loops.after(0, copies.replicas().quorum()::look);
+            loops.after(0, copies.replicas().quorum()::update);
             loops.wakeTasks();
             if (IntStream.range(0, entrances.size()).map(StandaloneDatabases::slotOfServer).anyMatch(slots::contains)) {
                 lookForStandaloneOwners.run();
@@ -343,7 +343,7 @@ public final class Node implements Server {
         });
         storage.memoryGuard().afterLoad();
         clusterReplication.loaded();
-        copies.replicas().quorum().look();
+        copies.replicas().quorum().update();
         if (base.clustered()) {
             moves.migrations().start();
         }

@@ -6,7 +6,7 @@ import io.granary.node.info.GcPauses;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.PeerPorts;
 import io.granary.node.process.MemoryMeter;
-import io.granary.node.replication.SyncRoom;
+import io.granary.node.replication.SyncCapacity;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
 import io.granary.slots.keyspace.HeldLongException;
@@ -58,8 +58,8 @@ final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
     /** Starts all other tasks. */
     void start() {
         every(REPLICAS_PERIOD_MS, "replication", node.copies().replicas()::tick);
-        SyncRoom room = node.copies().replication().room();
-        every(SyncRoom.PERIOD_MS, "the room of a replica", () -> {
+        SyncCapacity room = node.copies().replication().room();
+        every(SyncCapacity.PERIOD_MS, "the room of a replica", () -> {
             room.tick();
             node.peers().cluster().unfit(room.isUnfit());
         });

@@ -80,7 +80,7 @@ public final class ClusterHealth {
     /** Why this node must not serve its slots yet; empty if it may. */
     private String ownDownReason() {
         if (state.data.isBehind()) {
-            return "this master has started again, and a replica may have more data";
+            return "this master has restarted, and a replica may have more data";
         }
         String voters = state.voters.list().isNamed() ? "voters" : "masters";
         return confirming() ? "a majority of the " + voters + " has not confirmed the slots of this one yet" : "";

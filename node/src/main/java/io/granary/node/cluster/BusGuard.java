@@ -23,12 +23,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What {@code cluster-bus-secret} demands of the links of this node, and with which nodes the proof fails. Only the links that this node
- * dials count for a problem, so a stranger cannot cause one.
+ * Tracks what {@code cluster-bus-secret} requires of this node's links, and the nodes with which authentication fails. Only outbound links
+ * can cause a problem report, so an unknown peer cannot trigger one.
  */
 final class BusGuard {
 
-    /** The answer to a peer that begins without a handshake. Nodes of all versions log it. */
+    /** The reply to a peer that starts without a handshake. Nodes of all versions log it. */
     static final String DENIAL = "-DENIED This node accepts only links that prove its " + BusSecrets.DIRECTIVE;
     static final String DEMANDED = "it demands a secret, and this node has none";
 
@@ -43,7 +43,7 @@ final class BusGuard {
     private final NodeLog log;
     /** By {@link #target}. */
     private final Map<String, Mismatch> mismatches = new ConcurrentHashMap<>();
-    /** The targets whose next link begins without a handshake. Only for the bus thread. */
+    /** The targets whose next link starts without a handshake. Only for the bus thread. */
     private final Set<String> withoutHandshake = new HashSet<>();
     private volatile BusSecrets secrets;
     private volatile boolean warned;
@@ -62,10 +62,10 @@ final class BusGuard {
     }
 
     /**
-     * Follows the directives from now on.
+     * Starts to watch the directives.
      *
-     * @param local whether only this machine reaches the bus
-     * @param changed called when the secrets may be others
+     * @param local whether only this machine can reach the bus
+     * @param changed called when the secrets may have changed
      */
     void start(boolean local, Runnable changed) {
         ChangeListener listener = () -> {
@@ -105,13 +105,13 @@ final class BusGuard {
         return view.get().myself().id();
     }
 
-    /** Whether the next link to a target begins with a handshake. */
-    boolean greets(String target) {
-        boolean spared = withoutHandshake.remove(target) && secrets.optional();
-        return !spared && !secrets.secrets().isEmpty();
+    /** Whether the next link to a target starts with a handshake. */
+    boolean usesHandshake(String target) {
+        boolean skipped = withoutHandshake.remove(target) && secrets.optional();
+        return !skipped && !secrets.secrets().isEmpty();
     }
 
-    /** A target has closed a link instead of answering the hello. Redis and Valkey do so. */
+    /** Called when a target has closed a link instead of replying to the hello, as Redis and Valkey do. */
     void unanswered(String target) {
         if (secrets.optional()) {
             withoutHandshake.add(target);
@@ -124,7 +124,7 @@ final class BusGuard {
         mismatches.put(target, new Mismatch(reason, clock.nanos()));
     }
 
-    /** The secret is not what keeps this node from a target: a link works, or there is no connection at all. */
+    /** Records that the secret is not the problem with a target: a link works, or there is no connection at all. */
     void noMismatch(String target) {
         mismatches.remove(target);
     }

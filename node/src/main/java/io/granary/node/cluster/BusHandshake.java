@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A proof is the HMAC-SHA256 of both hellos, with a key from the secret and the role of the sender. So it is worthless on another link,
- * and in the other direction. The dialler proves first, so a stranger that connects gets nothing on which it could try secrets. Both ends
+ * and in the other direction. The dialler proves first, so an unknown peer gets nothing for an offline attack on the secret. Both ends
  * reach the same result: the link counts if they have a secret in common, or if the secret is optional for both.
  *
  * <p>The frames after the handshake carry no proof. Only TLS protects them from a host through which the connection passes.
@@ -38,7 +38,7 @@ final class BusHandshake {
     private static final byte[] MARK = "GrS1".getBytes(StandardCharsets.US_ASCII);
     private static final int CHALLENGE_BYTES = 32;
     private static final int HELLO_BYTES = MARK.length + NodeId.LENGTH + CHALLENGE_BYTES + 1;
-    /** Zeros take the place of a missing proof. */
+    /** A missing proof is filled with zeros. */
     private static final int PROOFS_BYTES = BusSecrets.WORDS_MAX * Hmac.BYTES;
 
     sealed interface Result {}
@@ -92,7 +92,7 @@ final class BusHandshake {
                 prove(own.secrets());
             }
         }
-        return fill(peerProofs, in) ? judge() : null;
+        return fill(peerProofs, in) ? verify() : null;
     }
 
     /** Returns whether the message is complete. */
@@ -103,14 +103,14 @@ final class BusHandshake {
         return !message.hasRemaining();
     }
 
-    private Result judge() {
+    private Result verify() {
         List<String> common = own.secrets().stream().filter(this::isProven).toList();
         if (!dialler) {
             prove(common);
         }
-        boolean optionalThere = peerHello.get(HELLO_BYTES - 1) == 1;
-        return !common.isEmpty() || (own.optional() && optionalThere) ? new Admitted(Objects.requireNonNull(peer), common)
-                : new Refused(own.secrets().isEmpty() ? BusGuard.DEMANDED : optionalThere ? "it lacks the secret of this node"
+        boolean peerOptional = peerHello.get(HELLO_BYTES - 1) == 1;
+        return !common.isEmpty() || (own.optional() && peerOptional) ? new Admitted(Objects.requireNonNull(peer), common)
+                : new Refused(own.secrets().isEmpty() ? BusGuard.DEMANDED : peerOptional ? "it lacks the secret of this node"
                 : "it has another secret");
     }
 
@@ -122,7 +122,7 @@ final class BusHandshake {
 
     private boolean isProven(String secret) {
         byte[] expected = proof(secret, !dialler);
-        return IntStream.range(0, BusSecrets.WORDS_MAX).map(place -> place * Hmac.BYTES)
+        return IntStream.range(0, BusSecrets.WORDS_MAX).map(index -> index * Hmac.BYTES)
                 .anyMatch(at -> MessageDigest.isEqual(expected, Arrays.copyOfRange(peerProofs.array(), at, at + Hmac.BYTES)));
     }
 

@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Sends the messages that clients of this node publish to the other nodes. {@link LinkEvents} gets those of other nodes, which are not
+ * Sends the messages that this node's clients publish to the other nodes. {@link LinkEvents} receives those of other nodes, which are not
  * forwarded again. Used only on the bus thread.
  */
 final class BusMessages implements Relay {
@@ -98,6 +98,6 @@ final class BusMessages implements Relay {
 
     @Override
     public void dropped() {
-        complaints.add("Dropped published messages for other nodes of the cluster, which take them too slowly");
+        complaints.add("Dropped published messages for other nodes of the cluster, which read them too slowly");
     }
 }

@@ -29,9 +29,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * The problems of this node in its cluster: why it or another node serves no clients, and which nodes and slots are not as they should be.
- */
+/** Reports this node's cluster problems: why it or another node serves no clients, and which nodes and slots are unhealthy. */
 public final class ClusterProblems implements ProblemSource {
 
     private final Cluster cluster;
@@ -61,7 +59,7 @@ public final class ClusterProblems implements ProblemSource {
             otherSlots(report, view);
         }
         for (NodeView node : view.nodes()) {
-            if (isSilent(node)) {
+            if (isUnreachable(node)) {
                 report.add(Problem.of(ProblemCode.NODE_UNREACHABLE, Effect.AT_RISK, "gets no answer from " + node.address() + " on the bus")
                         .with(addresses(Stream.of(node))).fact("id", node.id().hex()));
             }
@@ -72,7 +70,7 @@ public final class ClusterProblems implements ProblemSource {
         }
         if (!diagnostics.unsaved().isEmpty()) {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
-                    "takes no part in elections and moves of slots, because it cannot write its nodes file ("
+                    "takes no part in elections and slot migrations, because it cannot write its nodes file ("
                             + diagnostics.unsaved() + ")"));
         }
         for (Duplicate second : diagnostics.duplicates()) {
@@ -104,17 +102,18 @@ public final class ClusterProblems implements ProblemSource {
         }
     }
 
-    /** The first reason for which this node doubts that its slots are still its own. */
+    /** Reports the first reason why this node cannot be certain that it still owns its slots. */
     private void ownSlots(ProblemReport report, ClusterView view, Diagnostics diagnostics) {
         VotersView voters = view.voters();
         String noun = voters.list().isNamed() ? "voters" : "primaries";
         Electorate<NodeId> lost = voters.electorates().stream().filter(each -> !each.isMajority(view::reaches)).findFirst().orElse(null);
         if (lost != null) {
-            List<String> silent = addresses(view.nodes().stream().filter(node -> isSilent(node) && lost.members().contains(node.id())));
+            List<String> unreachable = addresses(view.nodes().stream()
+                    .filter(node -> isUnreachable(node) && lost.members().contains(node.id())));
             // a primary that waits for its replica counts as failed, but still renews the leases of the others
             report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(lease.leads() && !lease.isMissed()),
                     "serves no client, because it reaches only " + lost.count(view::reaches) + " of " + lost.seats() + " " + noun)
-                    .with(silent));
+                    .with(unreachable));
         }
         if (diagnostics.behind()) {
             report.addForOwnSlots(awaiting(known(view, diagnostics.awaited().stream()).toList()));
@@ -122,18 +121,18 @@ public final class ClusterProblems implements ProblemSource {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
                     "serves no client before a majority of the " + noun + " has confirmed its slots"));
         } else if (view.ok() && lease.leads() && (diagnostics.contested() || lease.isMissed())) {
-            // the contest ends when the other nodes of the shard say that they have not won
-            Stream<NodeView> awaited = view.nodes().stream().filter(node -> isSilent(node)
+            // the contest is resolved when the other nodes of the shard report that they have not won
+            Stream<NodeView> awaited = view.nodes().stream().filter(node -> isUnreachable(node)
                     && (voters.ids().contains(node.id()) || (diagnostics.contested() && node.shard().equals(view.myself().shard()))));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
-                    "confirms no write, because " + (diagnostics.contested() ? "a replica was voted for, and may have replaced it"
+                    "confirms no write, because " + (diagnostics.contested() ? "a replica has received votes, and may have replaced it"
                             : "a majority of the " + noun + " does not renew its write lease")).with(addresses(awaited)));
         }
     }
 
     private Problem awaiting(List<NodeView> awaited) {
-        List<String> absent = addresses(awaited.stream().filter(node -> isSilent(node) || !node.linked()));
-        String cause = "has started again, and waits for "
+        List<String> absent = addresses(awaited.stream().filter(node -> isUnreachable(node) || !node.linked()));
+        String cause = "has restarted, and waits for "
                 + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
                 + ", which may have more data";
         if (absent.isEmpty() && !awaited.isEmpty() && awaited.stream().allMatch(node -> node.is(NodeFlag.NOFAILOVER))) {
@@ -220,7 +219,7 @@ public final class ClusterProblems implements ProblemSource {
                 .fact("direction", direction)));
     }
 
-    private static boolean isSilent(NodeView node) {
+    private static boolean isUnreachable(NodeView node) {
         return node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL);
     }
 

@@ -169,7 +169,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     private void updateQuorum() {
         if (!loading && !roles.isShutdown()) {
-            roles.execute(replicas.quorum()::look);
+            roles.execute(replicas.quorum()::update);
         }
     }
 

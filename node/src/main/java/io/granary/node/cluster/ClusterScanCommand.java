@@ -42,7 +42,7 @@ final class ClusterScanCommand {
 
     private static final String START = "0";
     private static final int MARK_LETTERS = 6;
-    /** Marks consist of letters from {@code 0} to {@code O}. The first letter of an end mark lies as far behind. */
+    /** Marks consist of letters from {@code 0} to {@code O}. The first letter of an end mark is shifted by the size of that range. */
     private static final int LETTERS = 32;
     private static final int CHECK_BITS = 30;
     private static final long POSITION = 0xffff_ffffL;
@@ -117,8 +117,8 @@ final class ClusterScanCommand {
         if (owner == null) {
             throw redirect(call, Route.Down.UNBOUND);
         }
-        boolean guest = !view.isMine(slot) && view.importingFrom(slot) != null;
-        if (guest ? !call.session().asking() : !view.isOfMyShard(slot)) {
+        boolean importing = !view.isMine(slot) && view.importingFrom(slot) != null;
+        if (importing ? !call.session().asking() : !view.isOfMyShard(slot)) {
             throw redirect(call, new Route.Moved(slot, owner));
         }
         if (target != null && cursor.mark().equals(endMark)) {
@@ -128,13 +128,13 @@ final class ClusterScanCommand {
         SlotStore store = call.store();
         long position = store.size() == 0 ? 0 : scan.visit(store, ownNumber ? cursor.number() & POSITION : 0);
         if (position != 0) {
-            return guest ? text(cursor.mark(), slot, check | position) : text(mark, slot, position);
+            return importing ? text(cursor.mark(), slot, check | position) : text(mark, slot, position);
         }
         if (target != null) {
             return text(endMark, slot, 0);
         }
         int next = single ? Slot.COUNT : slot + 1;
-        while (!guest && next < Slot.COUNT && !scan.isFull()) {
+        while (!importing && next < Slot.COUNT && !scan.isFull()) {
             position = visitNext(call, scan, next, owner);
             if (position != 0) {
                 return position > 0 ? text(mark, next, position) : beginOf(next);

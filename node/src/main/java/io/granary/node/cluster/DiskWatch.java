@@ -17,26 +17,28 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Lets a replica take over when the disk of this primary has hung for a node timeout. Such a primary confirms no write and gives no vote.
- * But it still answers pings, so no other node regards it as failed.
+ * Triggers a failover when the disk of this primary has hung for a node timeout. Such a primary confirms no writes and grants no votes, but
+ * it still replies to pings, so no other node marks it as failed.
  *
- * <p>The disk may recover at any moment, so only a replica without an objection takes over ({@link ReplicaFitness}). For this judgement,
- * each node remembers the longest recent stall of its own disk. The pause between two attempts doubles until the node forgets its stalls.
+ * <p>The disk may recover at any moment, so only a replica without an objection takes over ({@link ReplicaFitness}). For this assessment,
+ * each node remembers the longest recent stall of its own disk. The backoff between two attempts doubles until the node forgets its stalls.
  *
- * <p>A planned failover needs no disk on the old primary, if the other voters are a majority. It does need the event loops, and one of
- * them may hang in a write to the append-only file. Then the bus stands still for a while, too. To the other nodes this is a paused
- * process, which they replace by the usual election.
+ * <p>A manual failover needs no disk on the old primary, if the other voters are a majority. It does need the event loops, and one of them
+ * may hang in a write to the append-only file. The bus is then suspended for a while, too. To the other nodes this looks like a paused
+ * process, which they replace by a normal election.
  */
 public final class DiskWatch implements AutoCloseable {
 
-    /** From this time on, a disk counts as stalled. It is as long as {@code appendfsync everysec} lets writes go on beside an fsync. */
+    /**
+     * A disk counts as stalled after this time, which equals how long {@code appendfsync everysec} lets writes continue during an fsync.
+     */
     public static final long STALLED_MS = 2000;
 
     private static final long POLL_MS = 100;
     private static final long BLOCKED_LOOP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** The others notice the silence after one and a half node timeouts at most, and then hold an election. */
+    /** The other nodes detect the silence after at most one and a half node timeouts, and then hold an election. */
     private static final int SILENT_TIMEOUTS = 3;
-    /** A stall is remembered for so many node timeouts. */
+    /** A stall is remembered for this many node timeouts. */
     private static final int REMEMBERED_TIMEOUTS = 10;
     private static final int DOUBLINGS_MAX = 4;
 
@@ -75,7 +77,7 @@ public final class DiskWatch implements AutoCloseable {
         thread.start();
     }
 
-    /** Whether the disk has hung for so long that this node should be no primary. From any thread. */
+    /** Whether the disk has hung for so long that this node should not be a primary. Thread-safe. */
     public boolean hangs() {
         return hangs;
     }
@@ -92,24 +94,24 @@ public final class DiskWatch implements AutoCloseable {
                 remember(0);
             }
         } catch (InterruptedException _) {
-            // the node ends
+            // the node shuts down
         }
     }
 
     private void watchStall() throws InterruptedException {
         WaitProbe loops = probes.get();
-        boolean stoodStill = false;
+        boolean suspended = false;
         for (long ms = waitMs(); ms >= STALLED_MS; ms = waitMs()) {
             remember(ms);
             hangs = ms >= timeoutMs();
             if (hangs && nowMs() >= nextAttemptMs && !successors().isEmpty()) {
-                // The log may be on the same disk. Then this line stops the bus, and the others replace this node.
+                // The log may be on the same disk. This line then blocks the bus, and the other nodes replace this one.
                 onBus(() -> log.warning("The disk has not finished a write or a sync for a node timeout"));
                 loops.waitNanos();
                 succession.handOver("because the disk hangs", successors());
-                if (!stoodStill && electionHelps() && loops.waitNanos() >= BLOCKED_LOOP_NANOS) {
-                    stoodStill = true;
-                    standStill();
+                if (!suspended && electionHelps() && loops.waitNanos() >= BLOCKED_LOOP_NANOS) {
+                    suspended = true;
+                    suspendBus();
                 }
                 nextAttemptMs = nowMs() + (timeoutMs() << Math.min(attempts++, DOUBLINGS_MAX));
             }
@@ -141,10 +143,10 @@ public final class DiskWatch implements AutoCloseable {
     /** This node cannot choose the winner of an election, and a small replica would evict keys. */
     private boolean electionHelps() {
         return !successors().isEmpty() && succession.candidates(waitMs()).stream()
-                .noneMatch(each -> each.objection() == Objection.TOO_SMALL && each.fitness().standsForElection());
+                .noneMatch(each -> each.objection() == Objection.TOO_SMALL && each.fitness().isElectable());
     }
 
-    private void standStill() throws InterruptedException {
+    private void suspendBus() throws InterruptedException {
         log.warning("An event loop waits for the disk. This node stops answering on the bus, so that a replica is elected");
         CompletableFuture<Void> end = new CompletableFuture<>();
         onBus(end::join);
@@ -161,7 +163,7 @@ public final class DiskWatch implements AutoCloseable {
         cluster.thread().orElseThrow().execute(task);
     }
 
-    /** For how long the oldest operation has been waiting for the disk. */
+    /** How long the oldest operation has been waiting for the disk. */
     private long waitMs() {
         return Math.max(dataWaitMs.getAsLong(), cluster.diskWaitMs());
     }

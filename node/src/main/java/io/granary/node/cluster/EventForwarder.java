@@ -26,16 +26,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends keyspace events to the nodes whose clients are subscribed to them, as published messages.
+ * Forwards keyspace events, as published messages, to the nodes whose clients are subscribed to them.
  *
- * <p>Each node tells the others in its heartbeats which events its clients want ({@link EventInterest}). Nodes of Redis and Valkey
- * do not do so, and get no events. The thread that has changed a key only adds the event to a queue. The bus thread sends a few
- * events at a time, so that heartbeats continue in between. If the queue is full, events are dropped, as they are for any client
- * that is not connected.
+ * <p>Each node advertises in its heartbeats which events its clients are subscribed to ({@link EventInterest}). Redis and Valkey nodes do
+ * not, and get no events. The thread that has changed a key only adds the event to a queue. The bus thread sends the events in small
+ * batches, so that heartbeats continue in between. If the queue is full, events are dropped, as they are for a disconnected client.
  */
 final class EventForwarder implements EventForwarding, Runnable {
 
-    private static final int EVENTS_AT_ONCE = 256;
+    private static final int BATCH_SIZE = 256;
 
     /** The waiting events may take this fraction of the heap: 1 / {@value}. */
     private static final int SHARE_OF_HEAP = 32;
@@ -50,11 +49,11 @@ final class EventForwarder implements EventForwarding, Runnable {
     private final Supplier<@Nullable Gossip> machine;
     private final long bytesMax = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
 
-    /** Replaced as a whole by the bus's thread. */
+    /** Replaced as a whole by the bus thread. */
     private volatile List<Receiver> receivers = List.of();
-    /** What {@link #receivers} was made of, and what this node has told last. The bus's thread's. */
+    /** The source of {@link #receivers}, and the subscriptions that this node last advertised. Only for the bus thread. */
     private List<EventReceiver> known = List.of();
-    private String told = "";
+    private String advertised = "";
 
     /** Guarded by this object, like the next three. */
     private final Queue<Event> waiting = new ArrayDeque<>();
@@ -81,14 +80,11 @@ final class EventForwarder implements EventForwarding, Runnable {
         return enabled.value();
     }
 
-    /**
-     * Learns which nodes want events. Tells them which events are wanted here if that has changed. Called regularly on the bus
-     * thread.
-     */
+    /** Updates the receivers, and advertises this node's subscriptions if they have changed. Called periodically on the bus thread. */
     void update(Gossip now, Consumer<Input> inputs) {
         String wanted = isOn() ? pubsub.eventInterest() : "";
-        if (!wanted.equals(told)) {
-            told = wanted;
+        if (!wanted.equals(advertised)) {
+            advertised = wanted;
             inputs.accept(new Input.EventInterest(wanted));
         }
         List<EventReceiver> latest = isOn() ? now.eventReceivers() : List.of();
@@ -156,20 +152,20 @@ final class EventForwarder implements EventForwarding, Runnable {
             for (long link : event.links()) {
                 used.add(link);
                 if (!bus.addMessage(link, frame)) {
-                    complain();
+                    logDropped();
                 }
             }
             frame.release();
             sender.countSent(MessageType.PUBLISH, event.links().size());
         }
         used.forEach(bus::sendMessages);
-        // behind what the sockets have brought meanwhile
+        // runs after the socket reads that are pending
         bus.thread().schedule(this, 0, TimeUnit.NANOSECONDS);
     }
 
     private synchronized List<Event> take() {
-        List<Event> taken = new ArrayList<>(Math.min(waiting.size(), EVENTS_AT_ONCE));
-        while (!waiting.isEmpty() && taken.size() < EVENTS_AT_ONCE) {
+        List<Event> taken = new ArrayList<>(Math.min(waiting.size(), BATCH_SIZE));
+        while (!waiting.isEmpty() && taken.size() < BATCH_SIZE) {
             Event event = waiting.remove();
             bytes -= cost(event);
             taken.add(event);
@@ -177,12 +173,12 @@ final class EventForwarder implements EventForwarding, Runnable {
         awake = !taken.isEmpty();
         if (dropped) {
             dropped = false;
-            complain();
+            logDropped();
         }
         return taken;
     }
 
-    private void complain() {
-        complaints.add("Dropped keyspace events for other nodes of the cluster, which take them too slowly");
+    private void logDropped() {
+        complaints.add("Dropped keyspace events for other nodes of the cluster, which read them too slowly");
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 public final class FailoverBeforeShutdown {
 
     private static final long POLL_MS = 5;
-    /** After the failover this node redirects clients to the new primary for so long, in milliseconds. */
+    /** After the failover, this node redirects clients to the new primary for this long. */
     private static final long REDIRECTS_MS = 200;
     /** The clients of the standalone server continue at the new primary. This takes longer on a busy machine. */
     private static final long CLIENTS_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -27,7 +27,7 @@ public final class FailoverBeforeShutdown {
         this.hasStandaloneClients = hasStandaloneClients;
     }
 
-    /** Returns when a replica has become the primary, or when no replica will. Not for an event loop. */
+    /** Returns when a replica has become the primary, or when none will. Must not be called on an event loop. */
     public void run() {
         try {
             // a replica with an objection is still better than no primary

@@ -22,7 +22,7 @@ import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
-/** The problems with the files of a node: it loads them, lacks space, cannot write, or has a stalled disk ({@link DiskWatch}). */
+/** Reports the problems with a node's files: it is loading them, lacks space, cannot write, or has a stalled disk ({@link DiskWatch}). */
 public final class FileProblems implements ProblemSource {
 
     private final NodeCondition condition;
@@ -91,7 +91,7 @@ public final class FileProblems implements ProblemSource {
         }
     }
 
-    /** Why this node does not hand over to its replicas by itself. */
+    /** Why this node does not fail over to its replicas by itself. */
     private String objections(long waitMs) {
         StringJoiner text = new StringJoiner(", ", " (", ")").setEmptyValue("");
         for (ReplicaLink link : replicas.links()) {

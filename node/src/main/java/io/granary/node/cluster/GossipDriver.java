@@ -453,7 +453,7 @@ public final class GossipDriver {
             handle(new Input.Replicated(status));
         }
         if (message instanceof BusMessage.Heartbeat) {
-            unfinished.heard(message.header(), status);
+            unfinished.onHeartbeat(message.header(), status);
         }
         handle(new Input.Received(link, message));
     }

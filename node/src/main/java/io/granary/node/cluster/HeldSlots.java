@@ -7,12 +7,12 @@ import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
 
 /**
- * The slots whose keys a replica has because its primary has owned these slots. If such a slot goes to another shard, the primary deletes
- * the keys. It may fail before that, and then its successor has to delete them.
+ * The slots whose keys a replica holds because its primary has owned them. If such a slot moves to another shard, the primary deletes the
+ * keys. It may fail before that, and its successor must then delete them.
  *
- * <p>But keys may also come back one by one ({@code CLUSTER SETSLOT IMPORTING}), and then the shard has their only copy. A replica gets
- * keys from the replication stream and owners from the bus, in any order. So a slot is held no more when the stream opens it. After a full
- * sync, only the slots that the snapshot names are held. A slot is held again when the primary claims it at a later offset.
+ * <p>But keys may also come back one by one ({@code CLUSTER SETSLOT IMPORTING}), and the shard then has their only copy. A replica gets
+ * keys from the replication stream and owners from the bus, in any order. A slot is therefore no longer held once the stream opens it.
+ * After a full sync, only the slots that the snapshot lists are held. A slot is held again when the primary claims it at a later offset.
  */
 final class HeldSlots {
 
@@ -22,26 +22,26 @@ final class HeldSlots {
     /** Claims from before this offset of the primary may be older than keys that have come back. */
     private long claimsFrom;
 
-    /** Whether another shard owns the slot, and this shard does not move it key by key. */
+    /** Whether another shard owns the slot, and this shard does not migrate it key by key. */
     static boolean isElsewhere(ClusterView view, int slot) {
         NodeView owner = view.owner(slot);
         return owner != null && !owner.shard().equals(view.myself().shard())
                 && view.importingFrom(slot) == null && view.migratingTo(slot) == null;
     }
 
-    /** This node is a replica after its start, or has just become one. It has the keys that it had in this view. */
+    /** Called when this node has started as a replica, or has just become one. It has the keys that it had in this view. */
     void begin(ClusterView view) {
         held = SlotSet.ALL.filter(view::isOfMyShard);
     }
 
-    /** The data of this replica are now a snapshot of its primary, which owned these slots. */
+    /** Called when this replica has loaded a snapshot of its primary, which owned these slots. */
     void synced(SlotSet ofPrimary, ClusterView view) {
         // a view that is older than the snapshot would show a slot that has just arrived as one that has left
         held = ofPrimary.filter(view::isOfMyShard);
     }
 
-    /** Any node has sent a heartbeat. */
-    void heard(BusHeader header, ClusterView view, ReplicationStatus own) {
+    /** Handles a heartbeat from any node. */
+    void onHeartbeat(BusHeader header, ClusterView view, ReplicationStatus own) {
         if (claimsFrom == UNKNOWN && own.linked()) {
             claimsFrom = own.offset();
         }
@@ -51,15 +51,15 @@ final class HeldSlots {
         }
     }
 
-    /** Keys of these slots may arrive although the shard does not own them. */
-    void doubt(SlotSet slots) {
+    /** Stops holding slots whose keys may arrive although the shard does not own them. */
+    void release(SlotSet slots) {
         held = held.minus(slots);
         claimsFrom = UNKNOWN;
     }
 
     /**
-     * Returns the slots that another shard has got, and holds them no more. The keys of a slot that was migrating key by key must stay. A
-     * primary goes on holding only slots without an owner, which its predecessor had given up.
+     * Removes and returns the slots that another shard has acquired. The keys of a slot that was migrating key by key must stay. A primary
+     * continues to hold only unassigned slots, which its predecessor had released.
      */
     SlotSet takeMoved(ClusterView before, ClusterView next) {
         held = held.filter(slot -> before.migratingTo(slot) == null && !next.isMine(slot));

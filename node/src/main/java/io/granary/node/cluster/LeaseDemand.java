@@ -4,13 +4,13 @@ import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether clients write or read linearizably, so that the write lease has to be renewed. The lease of an idle node rests until the next
+ * Whether clients write or read linearizably, so that the write lease must be renewed. An idle node lets its lease expire until the next
  * such request. Used only on the bus thread.
  */
 final class LeaseDemand {
 
     /** After this time without a write, the lease is renewed only for the next write. */
-    private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Clock clock;
     private long usedNanos;
@@ -27,7 +27,7 @@ final class LeaseDemand {
     }
 
     /**
-     * Looks again.
+     * Updates the demand.
      *
      * @param used whether a client has written since the last call
      * @return whether {@link #needed} has changed
@@ -38,7 +38,7 @@ final class LeaseDemand {
             usedNanos = nanos;
         }
         boolean before = needed;
-        needed = nanos - usedNanos < REST_NANOS;
+        needed = nanos - usedNanos < IDLE_NANOS;
         return needed != before;
     }
 }

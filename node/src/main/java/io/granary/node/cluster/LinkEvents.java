@@ -20,7 +20,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 
 /**
- * What happens on the links of the bus. Messages of the protocol become inputs of the gossip machine, and published messages go to the
+ * Handles the events of the bus links. Protocol messages become inputs of the gossip state machine, and published messages go to the
  * subscribers on this node.
  */
 final class LinkEvents implements ClusterBus.Listener {
@@ -61,7 +61,7 @@ final class LinkEvents implements ClusterBus.Listener {
 
     @Override
     public void lost(BusLink link, boolean refused) {
-        // not at once: the machine may be in the middle of the send that lost the link
+        // deferred, because the state machine may be in the middle of the send that lost the link
         driver.run(() -> driver.handle(new Input.LinkDown(link.number(), refused)));
     }
 
@@ -81,7 +81,7 @@ final class LinkEvents implements ClusterBus.Listener {
                 unsupported.refuse(link.peerIp(), message.header());
                 link.drop();
             }
-            case BusDecoder.Message(BusMessage message) -> take(link, message);
+            case BusDecoder.Message(BusMessage message) -> process(link, message);
             case BusDecoder.Ignored(int type) -> log.verbose("Received unknown packet type: " + type);
             case BusDecoder.Refused(String reason) ->
                 complaints.add("Dropped a frame of the cluster bus from " + link.peerIp() + ": " + reason);
@@ -96,7 +96,7 @@ final class LinkEvents implements ClusterBus.Listener {
         log.warning("Dropping packet that matches debug drop filter");
     }
 
-    private void take(BusLink link, BusMessage message) {
+    private void process(BusLink link, BusMessage message) {
         if (!link.gate().allows(message.header().sender())) {
             link.refuse("a message with another node ID than in the proof of the secret");
             return;
@@ -125,8 +125,8 @@ final class LinkEvents implements ClusterBus.Listener {
     }
 
     /**
-     * Reads the sender's details from a published message only now and then, because there may be many messages. Valkey's short
-     * header contains no details of the sender, so the sender must be known already.
+     * Decodes the header of a published message only occasionally, because there may be many messages. Valkey's short header does not
+     * describe the sender, so the sender must already be known.
      */
     @Override
     public void published(BusLink link, ByteBuf frame) {
@@ -138,9 +138,9 @@ final class LinkEvents implements ClusterBus.Listener {
         } else if (isDropped(message.type())) {
             logDropped();
         } else {
-            boolean looked = !message.isShort() && (link.silentFor(HEADER_NANOS, clock.nanos()) || !link.known());
-            if (looked && BusDecoder.sender(frame.nioBuffer()) instanceof BusDecoder.Message(BusMessage header)) {
-                take(link, header);
+            boolean decodesHeader = !message.isShort() && (link.silentFor(HEADER_NANOS, clock.nanos()) || !link.known());
+            if (decodesHeader && BusDecoder.sender(frame.nioBuffer()) instanceof BusDecoder.Message(BusMessage header)) {
+                process(link, header);
             } else {
                 driver.countReceived(message.type());
             }

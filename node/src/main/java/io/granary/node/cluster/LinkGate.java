@@ -15,21 +15,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the bytes of a connection to its {@link BusLink} only after the {@link BusHandshake}, if one of the ends wants it. Used only on
- * the bus thread.
+ * Passes the bytes of a connection to its {@link BusLink} only after the {@link BusHandshake}, if either end requires one. Used only on the
+ * bus thread.
  *
- * <p>A link that this node dials is up only after the handshake. An accepted link is announced at once, so the limits for strangers apply
- * to it. A failed proof ends a link as any broken connection does. It never looks like a refused one, because the other process runs.
+ * <p>An outbound link is up only after the handshake. An inbound link is announced at once, so that the limits for unknown peers apply to
+ * it. A failed authentication closes a link like any broken connection. It never looks like a refused connection, because the other process
+ * is running.
  */
 final class LinkGate extends ChannelInboundHandlerAdapter {
 
-    /** How long a refused peer may take to read the answer. */
+    /** How long a refused peer may take to read the reply. */
     private static final int REFUSED_MS = 1_000;
 
     private enum State { BEFORE_FIRST_BYTE, IN_HANDSHAKE, OPEN, CLOSED }
 
     private final BusGuard guard;
-    /** Null if the peer has dialled. */
+    /** Null for an inbound link. */
     private final @Nullable String target;
     private final Complaints complaints;
     private State state = State.BEFORE_FIRST_BYTE;
@@ -47,14 +48,14 @@ final class LinkGate extends ChannelInboundHandlerAdapter {
         return admitted == null || admitted.peer().equals(sender);
     }
 
-    /** Whether the link has proven what the directive demands now. */
+    /** Whether the link has proven a secret that the directive currently accepts. */
     boolean isCurrent() {
         BusSecrets now = guard.secrets();
         List<String> proven = admitted == null ? List.of() : admitted.common();
         return proven.isEmpty() ? now.optional() : proven.stream().anyMatch(now.secrets()::contains);
     }
 
-    /** This node closes the link, or could not connect. */
+    /** Called when this node closes the link, or could not connect. */
     void close() {
         if (state == State.BEFORE_FIRST_BYTE) {
             noMismatch();
@@ -64,14 +65,14 @@ final class LinkGate extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        if (target != null && state != State.CLOSED && guard.greets(target)) {
-            greet(context);
+        if (target != null && state != State.CLOSED && guard.usesHandshake(target)) {
+            startHandshake(context);
         } else {
             context.fireChannelActive();
         }
     }
 
-    private void greet(ChannelHandlerContext context) {
+    private void startHandshake(ChannelHandlerContext context) {
         handshake = new BusHandshake(target != null, guard.myself(), guard.secrets(), bytes -> send(context, bytes));
     }
 
@@ -103,7 +104,7 @@ final class LinkGate extends ChannelInboundHandlerAdapter {
 
     private void begin(ChannelHandlerContext context, ByteBuf first) {
         if (target == null && BusHandshake.begins(first)) {
-            greet(context);
+            startHandshake(context);
         }
         if (handshake != null) {
             state = State.IN_HANDSHAKE;

@@ -8,22 +8,19 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Published messages that wait for one link of the bus. They are written only as fast as the peer reads them. Heartbeats are
- * written at once, so a heartbeat waits for one message at most, or for one piece if the peer reads messages in pieces. Short
- * messages that share a buffer count as one here. Used only on the bus thread.
+ * The queue of published messages for one bus link. They are written only as fast as the peer reads them. Heartbeats are written at once,
+ * so a heartbeat waits for at most one message, or for one piece if the peer reads messages in pieces. Short messages that share a buffer
+ * count as one here. Used only on the bus thread.
  */
 final class LinkMessages {
 
-    /** The most bytes that may wait. The peer misses messages beyond this limit. */
+    /** The maximum size of the queue. Messages beyond this limit are dropped. */
     static final long BYTES_MAX = 64L << 20;
 
     /** The approximate heap size of a waiting message without its frame, in bytes. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /**
-     * The most bytes that are written without a flush. An encrypted channel counts only flushed bytes when it tells whether it is
-     * writable.
-     */
+    /** The maximum number of bytes that are written without a flush. The writability of a TLS channel reflects only flushed bytes. */
     private static final int UNFLUSHED_BYTES_MAX = 64 * 1024;
 
     private final Deque<ByteBuf> waiting = new ArrayDeque<>();
@@ -51,7 +48,7 @@ final class LinkMessages {
         return true;
     }
 
-    /** Writes as much as the socket takes now. */
+    /** Writes as much as the socket accepts now. */
     void send(Channel channel) {
         if (waiting.isEmpty()) {
             return;

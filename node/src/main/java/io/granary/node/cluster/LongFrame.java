@@ -14,7 +14,7 @@ final class LongFrame {
 
     private static final int INITIAL_BYTES = 64 * 1024;
 
-    /** Free bytes behind the frame, so that a line end can be appended to the text without a copy. */
+    /** Free bytes after the frame, so that a line end can be appended to the text without a copy. */
     private static final int LINE_END_BYTES = 2;
 
     private final int length;
@@ -47,7 +47,7 @@ final class LongFrame {
     }
 
     private void collect(ByteBuf kept, ByteBuf part, FrameReader.Sink sink) {
-        makeRoom(kept, part.readableBytes());
+        ensureCapacity(kept, part.readableBytes());
         kept.writeBytes(part);
         if (!wanted && channelHasArrived(kept)) {
             wanted = sink.wants(kept, length);
@@ -62,7 +62,7 @@ final class LongFrame {
         }
     }
 
-    private static void makeRoom(ByteBuf kept, int part) {
+    private static void ensureCapacity(ByteBuf kept, int part) {
         if (kept.writableBytes() < part + LINE_END_BYTES) {
             long doubled = Math.max(2L * kept.capacity(), (long) kept.writerIndex() + part + LINE_END_BYTES);
             kept.capacity((int) Math.min(doubled, kept.maxCapacity()));

@@ -17,7 +17,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.replication.ReplicaFigures;
+import io.granary.node.replication.ReplicaMetrics;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
 import io.granary.node.tls.Certificates;
@@ -42,10 +42,10 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether other nodes would accept a new connection of this node. Open links hide a wrong password or certificate until the
- * next failover or restart. So this node logs in to the other nodes of its shard, and to the owners of its standalone servers or else to
- * one other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then less and less
- * often. If one of these peers refuses a connection of another part of this node, that counts at once.
+ * Checks whether other nodes would accept a new connection from this node. Open links hide a wrong password or certificate until the next
+ * failover or restart. This node therefore logs in to the other nodes of its shard, and to the owners of its standalone servers or else to
+ * one other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then with exponential
+ * backoff. If one of these peers refuses a connection of another component of this node, that counts at once.
  */
 public final class PeerLogins implements ProblemSource {
 
@@ -54,10 +54,10 @@ public final class PeerLogins implements ProblemSource {
 
     private static final int PAUSE_S_AFTER_START = 4;
     private static final int PAUSE_S_MAX = 60;
-    /** An operator who has corrected another node wants to see the problem end. */
+    /** An operator who has fixed another node wants to see the problem disappear quickly. */
     private static final int PAUSE_S_AFTER_REFUSAL = 2;
 
-    /** What decides on a login, as far as this node knows it. Most clusters have the same on each node. */
+    /** The credentials that decide a login, as far as this node knows them. Most clusters have the same on each node. */
     private record Secrets(Login login, @Nullable UserRules rules, @Nullable Certificates certificates) {}
 
     /** @param needed whether clients suffer as soon as a connection to the node has to be opened */
@@ -86,7 +86,7 @@ public final class PeerLogins implements ProblemSource {
     private int waitedS;
     private final Set<String> due = new HashSet<>();
 
-    /** @param standalonePorts how many standalone servers have a port here at present */
+    /** @param standalonePorts the current number of standalone servers with a port here */
     public PeerLogins(
             Cluster cluster, Replication replication, NodeConnector connector, Users users, NodeTls tls, Configuration configuration,
             NodeThreads threads, IntSupplier standalonePorts) {
@@ -105,14 +105,14 @@ public final class PeerLogins implements ProblemSource {
         refusals.values().forEach(report::add);
     }
 
-    /** The node has its users and certificates. */
+    /** Called when the node has loaded its users and certificates. */
     public void start() {
         tried = secrets();
         pauseS = isOpen(tried) ? PAUSE_S_MAX : PAUSE_S_AFTER_START;
         connector.onRefusal((node, refusal) -> {
             Peer peer = chosen.get(node.address());
             if (peer != null) {
-                answered(peer, refusal);
+                onRefusal(peer, refusal);
             }
         });
     }
@@ -129,25 +129,25 @@ public final class PeerLogins implements ProblemSource {
 
     public void tick() {
         Secrets now = secrets();
-        Map<String, Peer> present = peers().stream()
+        Map<String, Peer> current = peers().stream()
                 .collect(Collectors.toMap(Peer::address, peer -> peer, (first, _) -> first, LinkedHashMap::new));
         if (!now.equals(tried)) {
             pauseS = 1;
             waitedS = 0;
-        } else if (!isOpen(now) && !chosen.keySet().containsAll(present.keySet())) {
+        } else if (!isOpen(now) && !chosen.keySet().containsAll(current.keySet())) {
             waitedS = pauseS;
         }
         tried = now;
-        chosen = present;
-        refusals.keySet().retainAll(present.keySet());
+        chosen = current;
+        refusals.keySet().retainAll(current.keySet());
         if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
-                && !present.isEmpty()) {
+                && !current.isEmpty()) {
             waitedS = 0;
             pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
-            due.addAll(present.keySet());
+            due.addAll(current.keySet());
         }
-        due.retainAll(present.keySet());
-        for (Peer peer : present.values()) {
+        due.retainAll(current.keySet());
+        for (Peer peer : current.values()) {
             if (due.contains(peer.address()) && running.add(peer.address())) {
                 due.remove(peer.address());
                 threads.startVirtual("peer-logins", () -> tryLogin(peer));
@@ -155,9 +155,9 @@ public final class PeerLogins implements ProblemSource {
         }
     }
 
-    /** The link to the primary has a handshake of its own, which the connector does not see. */
+    /** The link to the primary has its own handshake, which the connector does not see. */
     private boolean isLinkRefused() {
-        ReplicaFigures link = ReplicaFigures.of(replication);
+        ReplicaMetrics link = ReplicaMetrics.of(replication);
         return link != null && !link.linkUp() && link.refusal().concernsLogin();
     }
 
@@ -187,17 +187,17 @@ public final class PeerLogins implements ProblemSource {
 
     private void tryLogin(Peer peer) {
         try (NodeConnection connection = peer.dial().open()) {
-            // without arguments it changes nothing, and the user of a replica has the right to it
+            // without arguments it changes nothing, and the replication user is permitted to run it
             connection.order("REPLCONF");
             if (standalonePorts.getAsInt() > 0 && !Login.of(configuration).name().equals(Users.DEFAULT)) {
-                // The user of a replica may lack the right to forward clients. This form only prepares the connection for one.
+                // The replication user may lack the permission to forward clients. This form only prepares the connection for one.
                 connection.order("CLUSTER", "STANDALONE", "3", "0", "-", "-");
             }
             refusals.remove(peer.address());
         } catch (NodeConnection.Refusal refusal) {
-            answered(peer, refusal);
+            onRefusal(peer, refusal);
         } catch (IOException | RejectedExecutionException failure) {
-            // Other failures prove nothing: the peer may be silent, and the reset of a refused handshake may overtake its reason.
+            // Other failures prove nothing: the peer may be unreachable, and the reset of a refused handshake may overtake its reason.
             if (failure.getCause() instanceof SSLHandshakeException handshake) {
                 refused(ProblemCode.CERTIFICATE_REFUSED, peer,
                         "cannot open an encrypted connection to " + peer.address() + " (" + handshake.getMessage() + ")");
@@ -207,7 +207,7 @@ public final class PeerLogins implements ProblemSource {
         }
     }
 
-    private void answered(Peer peer, NodeConnection.Refusal refusal) {
+    private void onRefusal(Peer peer, NodeConnection.Refusal refusal) {
         if (refusal.kind().concernsLogin()) {
             refused(ProblemCode.NODE_LOGIN, peer, "cannot log in to " + peer.address() + " (" + refusal.text() + ")");
         } else {

@@ -7,9 +7,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Finds out when the data files no longer have the keys of slots that have moved to another shard, and then removes these slots from {@link
- * UnfinishedDeletions}. If a later start finds keys of such a slot, they come from a file that an operator has brought, and must stay. Only
- * for the thread of {@link LostSlots}.
+ * Detects when the data files no longer contain the keys of slots that have moved to another shard, and then removes these slots from
+ * {@link UnfinishedDeletions}. If a later start finds keys of such a slot, they come from a file that an operator has supplied, and must
+ * stay. Only for the thread of {@link LostSlots}.
  */
 final class SavedDeletions {
 
@@ -29,7 +29,7 @@ final class SavedDeletions {
         this.files = files;
     }
 
-    /** Call this now and then, after the data is loaded. */
+    /** Called periodically, after the data is loaded. */
     void check() {
         if (moves != unfinished.moves()) {
             // a slot may have come back, got keys, and left again

@@ -6,11 +6,11 @@ import io.granary.slots.command.Errors;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A cursor of CLUSTERSCAN: {@code mark-{tag}-number}. The tag lies in the slot where the scan continues, so clients find the node as
- * if the cursor were a key.
+ * A cursor of CLUSTERSCAN: {@code mark-{tag}-number}. The tag hashes to the slot where the scan continues, so clients route the cursor like
+ * a key.
  *
- * @param mark tells which node has made the number; {@link #NO_MARK} for the beginning of a slot
- * @param number without a sign
+ * @param mark identifies the node that has issued the number; {@link #NO_MARK} for the beginning of a slot
+ * @param number unsigned
  */
 record ScanCursor(String mark, int slot, long number) {
 

@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  * change is made in any case, because tools of Redis do not know such an error.
  *
  * <p>With a write quorum, no client is redirected to the target before each node that may lead this shard has the open slot on its disk.
- * The primary holds the slot until it has stored the change. A replica acknowledges the request ({@link SlotNews}) when it has done so.
- * The reply to MIGRATING waits for the lease and the quorum, as that to a write does. So a tool may go on at a successor.
+ * The primary holds the slot until it has stored the change. A replica acknowledges the request ({@link SetSlotReplication}) when it has
+ * done so. The reply to MIGRATING waits for the lease and the quorum, as that to a write does. So a tool may go on at a successor.
  */
 final class SetSlotCommand implements AutoCloseable {
 
@@ -70,7 +70,7 @@ final class SetSlotCommand implements AutoCloseable {
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final StraySlots strays;
-    private final SlotNews news;
+    private final SetSlotReplication news;
     private final AtomicLong holds = new AtomicLong();
     /** Whether the worker has yet to look for complete moves. */
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -85,7 +85,7 @@ final class SetSlotCommand implements AutoCloseable {
         this.keyspace = keyspace;
         this.condition = condition;
         strays = new StraySlots(services, keyspace);
-        news = new SlotNews(services, strays);
+        news = new SetSlotReplication(services, strays);
         this.log = log;
     }
 
@@ -109,7 +109,7 @@ final class SetSlotCommand implements AutoCloseable {
         return SlotSet.of(services.view().migrating().keySet().stream().mapToInt(slot -> slot));
     }
 
-    /** See {@link SlotNews#repeat}. */
+    /** See {@link SetSlotReplication#repeat}. */
     void repeatOpenSlots() {
         news.repeat();
     }
@@ -171,8 +171,8 @@ final class SetSlotCommand implements AutoCloseable {
             return verb.equals("MIGRATING") || verb.equals("IMPORTING");
         }
 
-        SlotNews.Change change() {
-            return new SlotNews.Change(slot, verb, node);
+        SetSlotReplication.Change change() {
+            return new SetSlotReplication.Change(slot, verb, node);
         }
     }
 

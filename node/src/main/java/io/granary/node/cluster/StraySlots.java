@@ -7,8 +7,8 @@ import io.granary.slots.keyspace.Keyspace;
 import java.util.stream.Stream;
 
 /**
- * The slots of other shards that were closed while this node had keys of them. No client finds these keys, but they may be the only copy.
- * After a restart, {@link LoadedSlots} opens such slots again. Takes no lock of a slot.
+ * The slots of other shards that were closed while this node had keys in them. No client can reach these keys, but they may be the only
+ * copy. After a restart, {@link LoadedSlots} opens such slots again. Takes no lock of a slot.
  */
 final class StraySlots {
 
@@ -23,12 +23,12 @@ final class StraySlots {
         this.keyspace = keyspace;
     }
 
-    /** Leaves out the slots that are open again. */
+    /** Excludes the slots that are open again. */
     SlotSet current() {
         return withKeysOfOthers(stray).minus(open());
     }
 
-    /** To be called before a slot becomes stable, because a primary without slots may then become a replica. */
+    /** Called before a slot becomes stable, because a primary without slots may then become a replica. */
     synchronized void closing(int slot) {
         update(SlotSet.of(slot));
     }

@@ -20,12 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Lets the best replica take over from this primary. This node sends CLUSTER FAILOVER to the replica, as an operator would. So no write is
- * lost, and writes wait for a few milliseconds only.
+ * Fails this primary over to its best replica. This node sends CLUSTER FAILOVER to the replica, as an operator would, so no write is lost,
+ * and writes wait for only a few milliseconds.
  */
 public final class Succession {
 
-    private static final int ANSWER_MS_MAX = 1000;
+    private static final int REPLY_TIMEOUT_MS = 1000;
     /** A replica can take over soon if another one is ahead of it by no more than this. */
     private static final long LAG_BYTES = 1 << 20;
     private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -38,7 +38,7 @@ public final class Succession {
     private final Clock clock;
     private final NodeLog log;
 
-    /** A connected replica, as it was at one moment. */
+    /** A snapshot of the state of a connected replica. */
     record Candidate(ReplicaLink link, ReplicaFitness fitness, Objection objection, long offset) {
 
         private String zone() {
@@ -58,9 +58,9 @@ public final class Succession {
     }
 
     /**
-     * Returns true when a replica has become the primary, and false when no replica will. Not for an event loop.
+     * Returns true when a replica has become the primary, and false when none will. Must not be called on an event loop.
      *
-     * @param occasion completes the line in the log
+     * @param occasion completes the log line
      */
     boolean handOver(String occasion, List<Candidate> candidates) throws InterruptedException {
         for (Candidate candidate : candidates) {
@@ -70,7 +70,7 @@ public final class Succession {
             String name = candidate.link().name();
             try {
                 log.notice("Asking replica " + name + " to take over " + occasion);
-                order(candidate);
+                requestFailover(candidate);
                 if (isTakenOver()) {
                     log.notice("Replica " + name + " has taken over");
                     return true;
@@ -84,10 +84,10 @@ public final class Succession {
     }
 
     /**
-     * The connected replicas, the best one first, and those with an objection last. Unless its data are far behind, the priority decides,
-     * then the preferred zone, and then the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere.
+     * The connected replicas, the best one first, and those with an objection last. Among replicas that do not lag far, the priority
+     * decides, then the preferred zone, and then the zone with the fewest primaries: if a zone is lost, most primaries must be elsewhere.
      *
-     * @param diskWaitMs for how long this node has been waiting for its disk
+     * @param diskWaitMs how long this node has been waiting for its disk
      */
     List<Candidate> candidates(long diskWaitMs) {
         List<Candidate> online = replicas.links().stream().filter(ReplicaLink::isOnline)
@@ -124,13 +124,13 @@ public final class Succession {
         return !leads();
     }
 
-    private void order(Candidate candidate) throws IOException {
+    private void requestFailover(Candidate candidate) throws IOException {
         ReplicaLink replica = candidate.link();
         NodeView node = candidate.fitness().node();
-        // Redis and Valkey do not tell their primary who they are
+        // Redis and Valkey do not send their ID to their primary
         try (NodeConnection connection =
                 node == null ? nodes.open(new InetSocketAddress(replica.address(), replica.port())) : nodes.begin(node)) {
-            connection.order(ANSWER_MS_MAX, "CLUSTER", "FAILOVER");
+            connection.order(REPLY_TIMEOUT_MS, "CLUSTER", "FAILOVER");
         }
     }
 }

@@ -16,14 +16,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots that this node has lost and whose keys it is still deleting, in a file beside {@code cluster-config-file}. If the process ends
- * before the last deletion is on disk, the next one goes on. Without the file, it would take the keys for data that no other node has, and
- * mark the slot as importing. So a slot enters this file before the nodes file says that the slot is lost.
+ * The slots that this node has lost and whose keys it is still deleting, in a file next to {@code cluster-config-file}. If the process
+ * exits before the last deletion is on disk, the next one continues. Without the file, it would mistake the keys for data that no other
+ * node has, and mark the slot as importing. A slot is therefore added to this file before the nodes file records its loss.
  *
- * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer: until the data files have the deletions
- * ({@link SavedDeletions}), or until the slot comes back. A slot that moves key by key is never noted in this way, because the keys that
- * remain here may be the only copy. A replica notes the moved slots of its shard ({@link HeldSlots}), and deletes what is left of them
- * when it is promoted.
+ * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer: until the data files contain the deletions
+ * ({@link SavedDeletions}), or until the slot comes back. A slot that migrates key by key is never recorded in this way, because the keys
+ * that remain here may be the only copy. A replica records the moved slots of its shard ({@link HeldSlots}), and deletes what is left of
+ * them when it is promoted.
  *
  * <p>The file has two bitmaps: the slots whose keys are being deleted, and the slots that have moved. Release 0.2 wrote only the first.
  */
@@ -86,7 +86,7 @@ final class UnfinishedDeletions {
         return moves;
     }
 
-    /** As {@link #moved}, without the slots that are on their way back. A primary deletes their keys after its start. */
+    /** Like {@link #moved}, without the slots that are being imported again. A primary deletes their keys after its start. */
     synchronized SlotSet movedAndNotImported() {
         SlotSet away = view == null || view.myself().isPrimary() ? moved : SlotSet.EMPTY;
         for (HandOvers.Import each : (view == null ? HandOvers.NONE : view.handOvers()).imports()) {
@@ -103,7 +103,7 @@ final class UnfinishedDeletions {
         return due.contains(slot) || expected.contains(slot) || moved.contains(slot);
     }
 
-    /** The next nodes file will say that these slots are lost. Does no I/O. */
+    /** Announces that the next nodes file will record these slots as lost. Does no I/O. */
     synchronized void expect(SlotSet lost) {
         ClusterView now = view;
         expected = expected.plus(lost);
@@ -113,17 +113,17 @@ final class UnfinishedDeletions {
     }
 
     /**
-     * Forgets the moved slots that may get keys again, and notes those that the primary of this replica has lost, before the nodes file
-     * shows the reason. Does no I/O.
+     * Drops the moved slots that may get keys again, and records those that this replica's primary has lost, before the nodes file shows
+     * the reason. Does no I/O.
      */
     synchronized void published(ClusterView next) {
         ClusterView before = view == null ? next : view;
         boolean begins = !next.myself().isPrimary() && (view == null || before.myself().isPrimary());
-        boolean calm = next.ownersAs(view) && next.importing().isEmpty() && next.myself().isPrimary() == before.myself().isPrimary();
+        boolean unchanged = next.ownersAs(view) && next.importing().isEmpty() && next.myself().isPrimary() == before.myself().isPrimary();
         view = next;
         if (!next.myself().shard().equals(before.myself().shard())) {
             forget(SlotSet.ALL);
-        } else if (!calm) {
+        } else if (!unchanged) {
             if (begins) {
                 held.begin(before);
                 inherited = moved;
@@ -133,28 +133,30 @@ final class UnfinishedDeletions {
         }
     }
 
-    /** This replica has loaded a snapshot at whose moment its primary owned these slots. Does no I/O. */
+    /** Called when this replica has loaded a snapshot at whose time its primary owned these slots. Does no I/O. */
     synchronized void synced(SlotSet ofPrimary) {
         if (view != null) {
             held.synced(ofPrimary, view);
         }
     }
 
-    /** A heartbeat has arrived. Does no I/O. */
-    synchronized void heard(BusHeader header, ReplicationStatus own) {
+    /** Handles a heartbeat. Does no I/O. */
+    synchronized void onHeartbeat(BusHeader header, ReplicationStatus own) {
         if (view != null) {
-            held.heard(header, view, own);
+            held.onHeartbeat(header, view, own);
         }
     }
 
-    /** This replica is about to get keys of these slots, also if its shard does not own them. Writes the file if it names one. */
+    /**
+     * Called before this replica gets keys of these slots, even if its shard does not own them. Writes the file if it lists one of them.
+     */
     void mayGetKeys(SlotSet slots) {
         forget(slots);
         save();
     }
 
     private synchronized void forget(SlotSet slots) {
-        held.doubt(slots);
+        held.release(slots);
         keep(moved.minus(slots));
     }
 
@@ -167,7 +169,7 @@ final class UnfinishedDeletions {
         }
     }
 
-    /** The moved slots whose keys this node has to delete in place of a former primary, once no hand-over needs them. Does no I/O. */
+    /** The moved slots whose keys this node must delete on behalf of a former primary, once no hand-over needs them. Does no I/O. */
     synchronized SlotSet takeInherited() {
         if (inherited.isEmpty() || view == null || !view.myself().isPrimary()) {
             return SlotSet.EMPTY;
@@ -177,7 +179,9 @@ final class UnfinishedDeletions {
         return taken;
     }
 
-    /** These slots have been empty, so their later keys are no old ones, unless {@link #moves} has grown since the check. Does no I/O. */
+    /**
+     * Records that these slots were empty, so that later keys are not stale, unless {@link #moves} has grown since the check. Does no I/O.
+     */
     synchronized void emptied(SlotSet empty, long movesAtCheck) {
         if (moves == movesAtCheck) {
             inherited = inherited.minus(empty);
@@ -205,7 +209,7 @@ final class UnfinishedDeletions {
         changed = true;
     }
 
-    /** As {@link #save}, if there is a file. */
+    /** Like {@link #save}, if there is a file. */
     void saveIfKept() {
         synchronized (writing) {
             if (changed && disk.exists(file)) {
@@ -236,7 +240,7 @@ final class UnfinishedDeletions {
                 write(deleting, away);
             } else if (disk.exists(file)) {
                 disk.delete(file);
-                // if a loss of power brought the file back, it could name a slot that has new keys
+                // if a power failure brought the file back, it could list a slot that has new keys
                 disk.syncDirectory(Objects.requireNonNull(file.getParent()));
             }
             failing = false;

@@ -8,8 +8,8 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
-import io.granary.node.system.VersionFloor;
 import io.granary.node.system.Clock;
+import io.granary.node.system.VersionFloor;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,7 +38,7 @@ final class UnsupportedPeers {
         this.complaints = complaints;
     }
 
-    /** Records a refused message. Its sender may be a member, a node in a handshake, or a stranger. */
+    /** Records a refused message. Its sender may be a member, a node in a handshake, or an unknown node. */
     void refuse(String peerIp, BusHeader header) {
         String source = BusGuard.target(peerIp, header.busPort());
         List<String> targets = view.get().nodes().stream().filter(node -> node.id().equals(header.sender()) || target(node).equals(source))
@@ -56,7 +56,7 @@ final class UnsupportedPeers {
         return refused != null && clock.nanos() - refused < REMEMBERED_NANOS;
     }
 
-    /** From any thread. */
+    /** Thread-safe. */
     void report(ProblemReport report) {
         for (NodeView node : view.get().nodes()) {
             if (contains(target(node))) {

@@ -9,7 +9,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.info.InfoWriter.Part;
 import io.granary.node.network.PeerPorts;
-import io.granary.node.replication.ReplicaFigures;
+import io.granary.node.replication.ReplicaMetrics;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
@@ -57,7 +57,7 @@ public final class ReplicationSection implements InfoSection {
     public void write(InfoWriter out) {
         String site = server >= 0 ? condition.otherSite() : null;
         out.field("role", replication.isReplica() || site != null ? "slave" : "master");
-        ReplicaFigures figures = ReplicaFigures.of(replication);
+        ReplicaMetrics figures = ReplicaMetrics.of(replication);
         if (figures != null) {
             ofReplica(out, figures);
             out.field("repl_parallel_usec", replication.parallelFigures().micros())
@@ -92,7 +92,7 @@ public final class ReplicationSection implements InfoSection {
     }
 
     /** The fields that only a replica has, as genRedisInfoString in server.c of Redis 7.4. */
-    private void ofReplica(InfoWriter out, ReplicaFigures figures) {
+    private void ofReplica(InfoWriter out, ReplicaMetrics figures) {
         out.field("master_host", figures.primaryHost())
                 .field("master_port", server >= 0 ? ports.ofPrimary(server) : figures.primaryPort())
                 .field("master_link_status", figures.linkUp() ? "up" : "down")
@@ -114,7 +114,7 @@ public final class ReplicationSection implements InfoSection {
                 .field("replica_announced", figures.announced());
     }
 
-    private static void progress(InfoWriter out, ReplicaFigures.Sync sync) {
+    private static void progress(InfoWriter out, ReplicaMetrics.Sync sync) {
         long expected = sync.expectedBytes();
         long received = sync.receivedBytes();
         double percent = expected == 0 ? 0 : PERCENT * received / expected;

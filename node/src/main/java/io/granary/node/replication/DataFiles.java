@@ -5,7 +5,7 @@ import io.granary.node.snapshot.ReceivedFile;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The files from which a node starts, as a full sync sees them. */
+/** The data files from which a node restarts, which a full sync replaces. */
 @FunctionalInterface
 public interface DataFiles {
 

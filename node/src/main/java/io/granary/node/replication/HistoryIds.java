@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes replication IDs. Offsets cannot tell which of two histories is the later one. So in a cluster, an ID also says where its history
+ * Builds replication IDs. Offsets do not show which of two histories is the later one. So in a cluster, an ID also says where its history
  * began. The ID is stored and sent with the data, so this needs no format of its own.
  *
  * <pre>
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only CLUSTER SET-CONFIG-EPOCH leads to epochs of more than 32 bits. Their higher bits are mixed into the digits of the shard, and the
  * reader takes them from the epochs that it knows.
  *
- * <p>A node that restarts and reaches no other one cannot ask whether its folder is the latest. So its history is a new <em>branch</em>,
+ * <p>A node that restarts and reaches no other one cannot verify that its directory is current. Its history is a new <em>branch</em>,
  * whose epochs and offsets say nothing about other branches. Each later ID names the same branch, also at other nodes.
  */
 public final class HistoryIds implements Supplier<String> {
@@ -35,33 +35,33 @@ public final class HistoryIds implements Supplier<String> {
     private static final int SHARD_MASK = 0xff_ffff;
     private static final int UNSTORED_OFFSET_BITS = 16;
 
-    private final Supplier<String> names;
+    private final Supplier<String> randomIds;
     private final Supplier<@Nullable ClusterView> cluster;
-    private final Supplier<String> present;
-    /** The branch that this process has begun; empty if there is none, or once the node has become a replica. */
+    private final Supplier<String> currentId;
+    /** The branch that this process has started; empty if there is none, or once the node has become a replica. */
     private volatile String ownBranch = "";
 
     /**
-     * @param names 40 random hexadecimal digits each
-     * @param cluster null outside a cluster
-     * @param present the present ID of this node's history
+     * @param randomIds supplies 40 random hexadecimal digits per call
+     * @param cluster supplies null outside a cluster
+     * @param currentId the current replication ID of this node
      */
-    public HistoryIds(Supplier<String> names, Supplier<@Nullable ClusterView> cluster, Supplier<String> present) {
-        this.names = names;
+    public HistoryIds(Supplier<String> randomIds, Supplier<@Nullable ClusterView> cluster, Supplier<String> currentId) {
+        this.randomIds = randomIds;
         this.cluster = cluster;
-        this.present = present;
+        this.currentId = currentId;
     }
 
-    /** The next IDs name a new branch. Returns false if this process has begun one already. */
+    /** Starts a new branch for the next IDs. Returns false if this process has already started one. */
     boolean beginBranch() {
         if (!ownBranch.isEmpty()) {
             return false;
         }
-        ownBranch = BRANCH_MARK + names.get().substring(BRANCH_MARK.length(), BRANCH_DIGITS);
+        ownBranch = BRANCH_MARK + randomIds.get().substring(BRANCH_MARK.length(), BRANCH_DIGITS);
         return true;
     }
 
-    /** The next IDs name the branch of the history that this node follows. */
+    /** Makes the next IDs use the branch of the history that this node follows. */
     void followBranch() {
         ownBranch = "";
     }
@@ -69,7 +69,7 @@ public final class HistoryIds implements Supplier<String> {
     /** The branch of the next IDs; empty for none. */
     String branch() {
         String own = ownBranch;
-        return own.isEmpty() ? branchOf(present.get()) : own;
+        return own.isEmpty() ? branchOf(currentId.get()) : own;
     }
 
     /** The branch that an ID names; empty for none. */
@@ -77,14 +77,14 @@ public final class HistoryIds implements Supplier<String> {
         return id.length() == DIGITS && id.startsWith(BRANCH_MARK) ? id.substring(0, BRANCH_DIGITS) : "";
     }
 
-    /** A name of 40 digits that are all random. */
+    /** An ID of 40 digits that are all random. */
     public String randomName() {
-        return names.get();
+        return randomIds.get();
     }
 
     /**
-     * The epoch of the data up to an offset of a history. It is {@code NO_EPOCH} if the ID has none of this shard, and before the offset
-     * at which the history began: a replica gets the new ID at once, but may still lack writes of the former primary.
+     * The epoch of the data up to an offset of a history. It is {@code NO_EPOCH} if the ID has no epoch of this shard, and before the
+     * offset at which the history began: a replica gets the new ID at once, but may still lack writes of the previous primary.
      */
     public long epochOf(@Nullable String id, long offset) {
         long epoch = epochOf(id);
@@ -119,16 +119,16 @@ public final class HistoryIds implements Supplier<String> {
         return from(0, configEpoch());
     }
 
-    /** The present config epoch, or the later term that a primary has reserved; {@code NO_EPOCH} outside a cluster. */
+    /** The current config epoch, or the later term that a primary has reserved; {@code NO_EPOCH} outside a cluster. */
     long configEpoch() {
         ClusterView view = cluster.get();
-        return view == null ? NO_EPOCH : Math.max(view.myself().configEpoch(), epochOf(present.get()));
+        return view == null ? NO_EPOCH : Math.max(view.myself().configEpoch(), epochOf(currentId.get()));
     }
 
     /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */
     String from(long offset, long epoch) {
         ClusterView view = cluster.get();
-        String random = names.get();
+        String random = randomIds.get();
         // without a branch, the random digits must not look like one
         String start = branch().isEmpty() && random.startsWith(BRANCH_MARK) ? "0" : branch();
         String name = start + random.substring(start.length());

@@ -3,7 +3,7 @@ package io.granary.node.replication;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** Splits the arriving bytes into lines. A line may arrive in several parts. */
+/** Splits the received bytes into lines. A line may arrive in several parts. */
 final class LineGatherer {
 
     private final int lengthMax;

@@ -59,7 +59,7 @@ interface LinkOwner {
     /** The {@code maxmemory} of this node; 0 for none. */
     long maxMemory();
 
-    /** See {@link SyncRoom#expansionLimit}. */
+    /** See {@link SyncCapacity#expansionLimit}. */
     long expansionLimit();
 
     /** The {@code replica-priority} of this node. */

@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the replication log, in a list of blocks outside the heap. All readers share the blocks: two replicas that are
- * equally far behind need no more memory than one. The first block is freed when no reader needs it and the backlog is long enough
- * without it. The blocks of a unit that is spilled refer to its file. Guarded by the lock of the log.
+ * The bytes of the replication log, in a list of off-heap blocks. All readers share the blocks, so two replicas with the same lag need no
+ * more memory than one. The first block is freed when no reader needs it and the backlog is long enough without it. The blocks of a spilled
+ * unit refer to its file. Guarded by the lock of the log.
  */
 final class LogBlocks {
     private static final int BLOCK_BYTES_MIN = 16 * 1024;
@@ -36,7 +36,7 @@ final class LogBlocks {
 
     /**
      * @param allocator allocates the blocks; called when the first one is needed
-     * @param backlogBytes the least number of latest bytes that are kept
+     * @param backlogBytes the minimum number of recent bytes that are kept
      */
     LogBlocks(Supplier<ByteBufAllocator> allocator, LongSupplier backlogBytes) {
         this.allocator = allocator;
@@ -57,7 +57,7 @@ final class LogBlocks {
         return end;
     }
 
-    /** Bytes of memory that the blocks take. */
+    /** The memory usage of the blocks. */
     long memoryBytes() {
         return memoryBytes;
     }
@@ -97,7 +97,7 @@ final class LogBlocks {
         }
     }
 
-    /** Appends the first bytes without a copy, and returns their number. The backlog is left out, because it would keep the file. */
+    /** Appends the first bytes without copying them, and returns their number. The backlog is excluded, because it would pin the file. */
     private long refer(MappedSpill spill, MemorySegment bytes) {
         LogBlock filled = Objects.requireNonNull(last);
         // a reader leaves only a full block
@@ -203,7 +203,7 @@ final class LogBlocks {
         return block;
     }
 
-    /** The log need not keep a block for a reader any more. */
+    /** Releases the pin of a reader on a block. */
     void unpin(LogBlock block) {
         block.pins--;
         if (first != null) {

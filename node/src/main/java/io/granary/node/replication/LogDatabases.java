@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 
 /**
- * How many databases of the cluster all replicas have ({@code cluster-databases}), and how many are necessary to read the replication
- * log from some offset on.
+ * Tracks how many databases all replicas have ({@code cluster-databases}), and how many a replica needs to read the replication log from a
+ * given offset.
  *
- * <p>A write and a replica that joins notice each other in the same way as in {@link LogFeatures}.
+ * <p>A write and a joining replica detect each other in the same way as in {@link LogFeatures}.
  */
 public final class LogDatabases {
 
@@ -50,7 +50,7 @@ public final class LogDatabases {
         }
     }
 
-    /** As {@link LogFeatures#appended}. */
+    /** Like {@link LogFeatures#appended}. */
     void appended(long from, long to) {
         if (lastUse.get() >= from) {
             lastUse.accumulateAndGet(to - 1, Math::max);
@@ -70,12 +70,12 @@ public final class LogDatabases {
         fewest = reader;
     }
 
-    /** Sets what happens when this node's primary changes a database that not all replicas of this node have. It gets the number. */
+    /** Sets the listener for changes from this node's primary to a database that not all replicas of this node have. It gets the number. */
     public void onTooMany(IntConsumer task) {
         onTooMany = task;
     }
 
-    /** Whether a replica with so many databases can read the log from an offset on. */
+    /** Whether a replica with this many databases can read the log from an offset on. */
     public boolean readable(int databases, long next) {
         return databases > highestUsed.get() || next > lastUse.get() + 1;
     }

@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 
 /**
- * The feature level that all replicas have, and the level that is necessary to read the replication log from some offset on.
+ * Tracks the feature level that all replicas have, and the level that a replica needs to read the replication log from a given offset.
  *
- * <p>A command that needs a level first writes down the offset and then reads the level of the replicas. A replica that joins first
- * lowers that level and then reads the offset. So at least one of them notices the other.
+ * <p>A command that needs a level first records the offset, and then reads the level of the replicas. A joining replica first lowers that
+ * level, and then reads the offset. At least one of them therefore detects the other.
  */
 public final class LogFeatures {
 
@@ -53,7 +53,7 @@ public final class LogFeatures {
         }
     }
 
-    /** Several units of a stream were appended at once. If one of them has needed a level, it may have been the last one. */
+    /** Called after several units of a stream were appended at once. If one of them needed a level, it may have been the last one. */
     void appended(long from, long to) {
         for (int i = 0; i < lastUse.length(); i++) {
             if (lastUse.get(i) >= from) {
@@ -80,7 +80,7 @@ public final class LogFeatures {
         lowest = reader;
     }
 
-    /** Sets what happens when this node's primary sends something of a level that not all replicas of this node have. */
+    /** Sets the listener for commands from this node's primary with a level that not all replicas of this node have. */
     public void onTooNew(Consumer<FeatureLevel> task) {
         onTooNew = task;
     }

@@ -5,11 +5,11 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the end of the replication log from one kind of reader, the replicas or the files, until replies to pops have been sent.
+ * Holds back the tail of the replication log from one kind of reader, the replicas or the files, until the replies to pops have been sent.
  *
- * <p>A hold begins before its pop is appended, and {@link #end} reads the log's offset before the limit. So a reader that sees the pop also
- * sees the hold. Holds leave in the order of their offsets, so the readers advance even if there is always an open hold. Any thread may use
- * this class, whatever locks it holds.
+ * <p>A hold starts before its pop is appended, and {@link #end} reads the log's offset before the limit, so a reader that sees the pop also
+ * sees the hold. Holds are removed in the order of their offsets, so the readers advance even if there is always an open hold. Any thread
+ * may use this class, whatever locks it holds.
  */
 public final class LogHolds {
 
@@ -45,12 +45,12 @@ public final class LogHolds {
         return limit != Long.MAX_VALUE;
     }
 
-    /** Sets the listener that wakes the readers. It must neither wait nor do I/O. */
+    /** Sets the listener that wakes the readers. It must not block. */
     public void onAdvance(Runnable listener) {
         onAdvance = listener;
     }
 
-    /** Holds back all that is appended from now on, until the result runs. */
+    /** Holds back everything that is appended from now on, until the returned task runs. */
     synchronized Runnable hold() {
         Hold hold = new Hold(logEnd.getAsLong());
         holds.add(hold);
@@ -76,7 +76,7 @@ public final class LogHolds {
         return true;
     }
 
-    /** Waits for the end of the holds that are open now. Not for an event loop, or a thread that holds the lock of a slot. */
+    /** Waits until the currently open holds are released. Must not be called on an event loop, or with the lock of a slot. */
     synchronized void await() throws InterruptedException {
         long last = ended + holds.size();
         while (ended < last) {

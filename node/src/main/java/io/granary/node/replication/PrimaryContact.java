@@ -4,8 +4,8 @@ import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a replica knows about its primary, for elections: whether the link was ever up, and how old the data are while the link is down.
- * Changed by one thread at a time, read by any.
+ * A replica's history of contact with its primary, for elections: whether the link was ever up, and how stale the data is while the link is
+ * down. One thread at a time changes it, and any thread may read it.
  */
 final class PrimaryContact {
 
@@ -22,7 +22,7 @@ final class PrimaryContact {
     }
 
     /**
-     * This node starts to follow a primary.
+     * Called when this node starts to follow a primary.
      *
      * @param name the ID of the new session
      */
@@ -35,23 +35,23 @@ final class PrimaryContact {
         return session;
     }
 
-    /** This node becomes a primary. */
+    /** Called when this node becomes a primary. */
     void end() {
         everLinked = false;
     }
 
-    /** The link is up, and the stream is being applied. */
+    /** Called when the link is up, and the stream is being applied. */
     void up() {
         linked = true;
         everLinked = true;
     }
 
-    /** A link that was up has ended. */
+    /** Called when a link that was up has closed. */
     void down() {
         downSinceNanos = clock.nanos();
     }
 
-    /** A full sync is complete. The primary may have failed while the data were loaded, so the data are as old as its last message. */
+    /** Called when a full sync is complete. The primary may have failed during the load, so the data is as old as its last message. */
     void loaded(long silentMs) {
         up();
         downSinceNanos = clock.nanos() - TimeUnit.MILLISECONDS.toNanos(silentMs);

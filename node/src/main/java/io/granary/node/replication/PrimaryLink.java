@@ -203,7 +203,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     /** More of the replication log is on disk. If the primary has asked for that, it gets an acknowledgement. From any thread. */
     void synced() {
         PrimaryStream now = stream;
-        if (now != null && now.hasNewsOfDisk()) {
+        if (now != null && now.hasUnsentFsync()) {
             channel().eventLoop().execute(() -> {
                 if (stage == Stage.STREAM) {
                     now.acknowledge();

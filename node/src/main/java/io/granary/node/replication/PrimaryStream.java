@@ -15,16 +15,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication stream after the first sync. Applies its bytes on the connection's event loop, and sends acknowledgements to the
+ * The replication stream after the initial sync. Applies its bytes on the connection's event loop, and sends acknowledgements to the
  * primary.
  *
- * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]] [MAXMEMORY bytes]}. With FSYNC, the write quorum of
- * the primary counts the synced offset instead of the applied one. MAXMEMORY is only sent when the limit has changed. Other servers
- * ignore both.
+ * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]] [MAXMEMORY bytes]}. With FSYNC, the write quorum of the
+ * primary counts the synced offset instead of the applied one. MAXMEMORY is sent only when the limit has changed. Other servers ignore
+ * both.
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 
-    /** After so many bytes the primary gets an acknowledgement without a question. It measures the speed of this node by them. */
+    /** After this many bytes, the primary gets an unsolicited acknowledgement, from which it measures the throughput of this replica. */
     private static final int PROGRESS_BYTES = 512 * 1024;
 
     private final PrimaryLink link;
@@ -32,19 +32,19 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private final Channel channel;
     private final PrimarySession session;
     /** Whether the primary has sent REPLCONF GETACK. */
-    private boolean asked;
-    /** Whether the session keeps bytes that it has not tried to apply. */
+    private boolean ackRequested;
+    /** Whether the session has buffered bytes that it has not tried to apply. */
     private boolean gathered;
     /** The offset at the last REPLCONF GETACK. */
-    private volatile long askedOffset;
-    /** What the last acknowledgement has said about the disk, as the next field. */
-    private volatile long toldOnDisk;
-    private volatile boolean toldAlways;
-    private long toldMaxMemory;
-    private long toldExpansionLimit;
-    private long toldStallMs;
-    private long toldPriority = ReplicaPriority.DEFAULT;
-    private long toldOffset;
+    private volatile long ackRequestOffset;
+    /** The synced offset in the last acknowledgement. The next fields hold the other values that were last sent. */
+    private volatile long sentSyncedOffset;
+    private volatile boolean sentFsyncAlways;
+    private long sentMaxMemory;
+    private long sentExpansionLimit;
+    private long sentStallMs;
+    private long sentPriority = ReplicaPriority.DEFAULT;
+    private long sentOffset;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
         this.link = link;
@@ -54,7 +54,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         session.select(owner.streamDatabase());
     }
 
-    /** As {@link #apply}, but the bytes may wait for further reads, at most until {@link #applyGathered}. */
+    /** Like {@link #apply}, but the bytes may be buffered for further reads, at most until {@link #applyGathered}. */
     void receive(ByteBuf read) throws StreamException {
         if (session.gathers(read)) {
             gathered = true;
@@ -78,12 +78,12 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         try {
             session.read(read);
         } finally {
-            if (asked) {
-                asked = false;
-                // in this order: a sync that the acknowledgement misses must find the question
-                askedOffset = owner.offset();
+            if (ackRequested) {
+                ackRequested = false;
+                // in this order: an fsync that the acknowledgement misses must see the request
+                ackRequestOffset = owner.offset();
                 acknowledge();
-            } else if (owner.offset() - toldOffset >= PROGRESS_BYTES) {
+            } else if (owner.offset() - sentOffset >= PROGRESS_BYTES) {
                 acknowledge();
             }
             owner.appliedSome();
@@ -92,48 +92,48 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
 
     /** Sends the applied offset and the offset on disk to the primary. */
     void acknowledge() {
-        toldOffset = owner.offset();
-        String offset = Long.toString(toldOffset);
+        sentOffset = owner.offset();
+        String offset = Long.toString(sentOffset);
         boolean always = owner.syncsEachWrite();
         long onDisk = owner.offsetOnDisk();
-        toldAlways = always;
-        toldOnDisk = onDisk;
+        sentFsyncAlways = always;
+        sentSyncedOffset = onDisk;
         if (!owner.mayConfirm()) {
             return;
         }
-        String[] words = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}
+        String[] args = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}
                 : always ? new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always"}
                 : new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk)};
         long stallMs = owner.diskStallMs();
-        if (stallMs != toldStallMs) {
-            toldStallMs = stallMs;
-            words = Stream.concat(Stream.of(words), Stream.of("DISK-STALL", Long.toString(stallMs))).toArray(String[]::new);
+        if (stallMs != sentStallMs) {
+            sentStallMs = stallMs;
+            args = Stream.concat(Stream.of(args), Stream.of("DISK-STALL", Long.toString(stallMs))).toArray(String[]::new);
         }
         long priority = owner.priority();
-        if (priority != toldPriority) {
-            toldPriority = priority;
-            words = Stream.concat(Stream.of(words), Stream.of("PRIORITY", Long.toString(priority))).toArray(String[]::new);
+        if (priority != sentPriority) {
+            sentPriority = priority;
+            args = Stream.concat(Stream.of(args), Stream.of("PRIORITY", Long.toString(priority))).toArray(String[]::new);
         }
         long expansionLimit = owner.expansionLimit();
-        if (expansionLimit != toldExpansionLimit) {
-            toldExpansionLimit = expansionLimit;
-            words = Stream.concat(Stream.of(words), Stream.of("EXPANSION-LIMIT", Long.toString(expansionLimit))).toArray(String[]::new);
+        if (expansionLimit != sentExpansionLimit) {
+            sentExpansionLimit = expansionLimit;
+            args = Stream.concat(Stream.of(args), Stream.of("EXPANSION-LIMIT", Long.toString(expansionLimit))).toArray(String[]::new);
         }
         long maxMemory = owner.maxMemory();
-        if (maxMemory != toldMaxMemory) {
-            toldMaxMemory = maxMemory;
-            words = Stream.concat(Stream.of(words), Stream.of("MAXMEMORY", Long.toString(maxMemory))).toArray(String[]::new);
+        if (maxMemory != sentMaxMemory) {
+            sentMaxMemory = maxMemory;
+            args = Stream.concat(Stream.of(args), Stream.of("MAXMEMORY", Long.toString(maxMemory))).toArray(String[]::new);
         }
-        channel.writeAndFlush(Unpooled.wrappedBuffer(RequestEncoder.encode(words)), channel.voidPromise());
+        channel.writeAndFlush(Unpooled.wrappedBuffer(RequestEncoder.encode(args)), channel.voidPromise());
     }
 
     /**
-     * Whether the primary may wait for the disk, and another acknowledgement would tell it more. Each sync counts, also one that ends
-     * before the last question: under load, a slow disk never reaches that. From any thread.
+     * Whether the primary may be waiting for this node's disk, and another acknowledgement would report progress. Each fsync counts, even
+     * one that ends before the last request: under load, a slow disk never reaches that. Thread-safe.
      */
-    boolean hasNewsOfDisk() {
-        long told = toldOnDisk;
-        return told < askedOffset && (owner.offsetOnDisk() > told || (toldAlways && !owner.syncsEachWrite()));
+    boolean hasUnsentFsync() {
+        long sent = sentSyncedOffset;
+        return sent < ackRequestOffset && (owner.offsetOnDisk() > sent || (sentFsyncAlways && !owner.syncsEachWrite()));
     }
 
     @Override
@@ -141,7 +141,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         session.close();
     }
 
-    // ---- what the application of the stream tells and asks ----
+    // ---- callbacks while the stream is applied ----
 
     @Override
     public boolean current() {
@@ -165,7 +165,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
 
     @Override
     public long asked(Request request) {
-        asked = true;
+        ackRequested = true;
         return 0;
     }
 

@@ -55,7 +55,7 @@ public final class Replication implements AutoCloseable {
     private final NodeCondition condition;
     private final PrimaryConnector connector;
     private final SnapshotIntake intake;
-    private final SyncRoom room;
+    private final SyncCapacity room;
     private final HistoryIds ids;
     private final Clock clock;
     private final NodeLog log;
@@ -99,7 +99,7 @@ public final class Replication implements AutoCloseable {
         this.faults = faults;
         dataset = new Dataset(keyspace, history, condition, files, ids, clock, log);
         settings = new PrimarySettings(configuration);
-        room = new SyncRoom(keyspace, condition, persistence.loading(), settings, faults.threads());
+        room = new SyncCapacity(keyspace, condition, persistence.loading(), settings, faults.threads());
         intake = new SnapshotIntake(keyspace, dataset, condition, persistence, connector, settings, room, log);
         settings.onChange(this::refresh);
         settings.onNewCredentials(this::retry);
@@ -121,7 +121,7 @@ public final class Replication implements AutoCloseable {
         return dataset;
     }
 
-    public SyncRoom room() {
+    public SyncCapacity room() {
         return room;
     }
 

@@ -17,25 +17,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node connected to one primary: it opens a new link each time the last one ends.
+ * Keeps this node connected to one primary, by opening a new link whenever the last one closes.
  *
- * <p>After a link is lost, the first attempt follows at once, the next after a tenth of a second, and so on up to a second. Some
- * faults do not go away soon, such as a broken snapshot or an unknown command in the stream. Then the next attempt follows after a
- * quarter of a second, and the delay doubles each time, because a full sync costs the primary much. If the stream fails again
- * after each full sync, the delay grows to an hour. The applied data stay in any case, unless {@code repl-diskless-load} demands
- * that they are deleted for a snapshot that is known to be complete.
+ * <p>After a lost link, the first retry follows at once, the next after a tenth of a second, and so on with exponential backoff up to a
+ * second. Some errors persist, such as a corrupt snapshot or an unknown command in the stream. The backoff then starts at a quarter of a
+ * second, because a full sync is expensive for the primary. If the stream fails again after each full sync, it grows to an hour. The
+ * applied data is kept in any case, unless {@code repl-diskless-load} requires its deletion for a snapshot that is known to be complete.
  */
 final class ReplicationClient implements LinkOwner {
 
-    private static final long SOON_MS = 100;
-    private static final long SOON_MS_MAX = 1000;
-    private static final long AFTER_FAULT_MS = 250;
-    private static final long AFTER_FAULT_MS_MAX = 32_000;
-    /** The longest delay if the stream fails again and again, as with a primary that sends commands of a newer version. */
-    private static final long AFTER_STREAMS_MS_MAX = 3_600_000;
+    private static final long RETRY_MS = 100;
+    private static final long RETRY_MS_MAX = 1000;
+    private static final long ERROR_RETRY_MS = 250;
+    private static final long ERROR_RETRY_MS_MAX = 32_000;
+    /** The maximum backoff if the stream fails repeatedly, as with a primary that sends commands of a newer version. */
+    private static final long STREAM_RETRY_MS_MAX = 3_600_000;
 
-    /** If a link was up for so many milliseconds, its end does not count as a repeated failure. */
-    private static final long STEADY_MS = 60_000;
+    /** If a link was up for this long, its loss does not count as a repeated failure. */
+    private static final long STABLE_MS = 60_000;
 
     private final Replication replication;
     private final Dataset dataset;
@@ -47,7 +46,7 @@ final class ReplicationClient implements LinkOwner {
     private final ScheduledExecutorService executor;
     private final PrimarySettings settings;
     private final NodeLog log;
-    private final CompletableFuture<Void> over = new CompletableFuture<>();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     private volatile @Nullable PrimaryLink link;
     /** The next attempt while it is scheduled. */
@@ -57,15 +56,15 @@ final class ReplicationClient implements LinkOwner {
     private volatile long upSinceNanos;
     private volatile boolean up;
     private boolean takesOver;
-    private boolean needsAll;
+    private boolean needsFullSync;
     private long faultOffset = -1;
-    private int soon;
+    private int retries;
     private int faults;
-    /** How many streams in succession this node could not apply. Each of them may cost the primary a full sync. */
+    /** The number of consecutive streams that this node could not apply. Each of them may cost the primary a full sync. */
     private int failedStreams;
-    private volatile @Nullable LinkEnd told;
-    /** Whether the log already says that a full sync is needed. One line is enough for all attempts. */
-    private boolean saidNothingKnown;
+    private volatile @Nullable LinkEnd lastEnd;
+    /** Whether the need for a full sync has been logged. One line is enough for all attempts. */
+    private boolean loggedNoCachedPrimary;
 
     /**
      * @param nodeId the node ID of the primary, or null
@@ -88,20 +87,20 @@ final class ReplicationClient implements LinkOwner {
         this.log = log;
     }
 
-    // ---- from any thread ----
+    // ---- thread-safe methods ----
 
     /** Opens the first link. */
     void start() {
         log.notice("Connecting to MASTER " + host + ":" + port);
-        later(0);
+        scheduleAttempt(0);
     }
 
-    /** Whether this object follows that primary. */
+    /** Whether this client replicates that primary. */
     boolean isTo(String otherHost, int otherPort, @Nullable String otherNodeId) {
         return host.equals(otherHost) && port == otherPort && Objects.equals(nodeId, otherNodeId);
     }
 
-    /** Whether this object follows that node, at any address. */
+    /** Whether this client replicates that node, at any address. */
     boolean isTo(String otherNodeId) {
         return otherNodeId.equals(nodeId);
     }
@@ -110,7 +109,7 @@ final class ReplicationClient implements LinkOwner {
         return session;
     }
 
-    /** Stops following the primary. The result is complete when the link and its threads have ended. */
+    /** Stops the replication. The result completes when the link and its threads have ended. */
     CompletableFuture<Void> stop() {
         PrimaryLink open;
         synchronized (this) {
@@ -118,11 +117,11 @@ final class ReplicationClient implements LinkOwner {
             open = link;
         }
         if (open == null) {
-            over.complete(null);
+            closed.complete(null);
         } else {
             open.close();
         }
-        return over;
+        return closed;
     }
 
     /** The snapshot that is being received, or null. */
@@ -131,12 +130,12 @@ final class ReplicationClient implements LinkOwner {
         return open == null ? null : open.transfer();
     }
 
-    /** Why the last link has ended; null before that, and while the link is up. */
+    /** Why the last link was closed; null before that, and while the link is up. */
     @Nullable LinkEnd lastEnd() {
-        return told;
+        return lastEnd;
     }
 
-    /** How long the primary of a link that is up has been silent, in milliseconds; -1 while none is up. */
+    /** The time since the last data from the primary, in milliseconds; -1 while no link is up. */
     long silentMs() {
         PrimaryLink open = link;
         return up && open != null ? open.silentMs() : -1;
@@ -148,33 +147,33 @@ final class ReplicationClient implements LinkOwner {
         return open == null ? 0 : open.silentMs();
     }
 
-    /** If the next attempt is scheduled, makes it at once: the cause of the failure may be gone. */
+    /** Runs a scheduled attempt at once, because the cause of the failure may be gone. */
     synchronized void retry() {
         if (next != null && next.cancel(false)) {
             faults = 0;
             failedStreams = 0;
-            later(0);
+            scheduleAttempt(0);
         }
     }
 
-    // ---- link after link ----
+    // ---- reconnecting ----
 
-    private synchronized void later(long delayMs) {
+    private synchronized void scheduleAttempt(long delayMs) {
         try {
             next = executor.schedule(this::attempt, delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
             // the node shuts down
-            over.complete(null);
+            closed.complete(null);
         }
     }
 
-    /** Makes an attempt. If a fault ends it, another attempt follows. Otherwise this replica would wait for ever. */
+    /** Makes an attempt, and schedules another one after an internal error. Otherwise this replica would wait forever. */
     private void attempt() {
         try {
             connect();
         } catch (RuntimeException | Error fault) {
             replication.faults().report("the connection to the primary", fault);
-            endLink(link, new LinkEnd(LinkEnd.Kind.FAULT, "the attempt to connect has failed: " + fault));
+            endLink(link, new LinkEnd(LinkEnd.Kind.FAULT, "the connection attempt failed: " + fault));
         }
     }
 
@@ -183,10 +182,10 @@ final class ReplicationClient implements LinkOwner {
         PrimaryLink next;
         synchronized (this) {
             if (stopped) {
-                over.complete(null);
+                closed.complete(null);
                 return;
             }
-            Handshake handshake = new Handshake(settings.introduction(session, dataset.hasPromisedData()), wish(), nodeId);
+            Handshake handshake = new Handshake(settings.introduction(session, dataset.hasPromisedData()), psyncRequest(), nodeId);
             next = new PrimaryLink(this, connector, handshake, replication.clock(), settings::timeoutMs);
             link = next;
         }
@@ -198,18 +197,18 @@ final class ReplicationClient implements LinkOwner {
         next.open(address);
     }
 
-    /** The point at which this node wants to continue. */
-    private Handshake.Wish wish() {
+    /** The arguments of PSYNC. */
+    private Handshake.Wish psyncRequest() {
         ReplicationLog history = dataset.history();
-        boolean knows = !needsAll && history.hasHistory();
-        if (knows) {
+        boolean canResume = !needsFullSync && history.hasHistory();
+        if (canResume) {
             log.notice("Trying a partial resynchronization (request " + history.ids().id() + ":" + (history.offset() + 1)
                     + ").");
-        } else if (!saidNothingKnown) {
+        } else if (!loggedNoCachedPrimary) {
             log.notice("Partial resynchronization not possible (no cached master)");
         }
-        saidNothingKnown = !knows;
-        return new Handshake.Wish(knows ? history.ids().id() : null, history.offset() + 1, takesOver);
+        loggedNoCachedPrimary = !canResume;
+        return new Handshake.Wish(canResume ? history.ids().id() : null, history.offset() + 1, takesOver);
     }
 
     @Override
@@ -217,7 +216,7 @@ final class ReplicationClient implements LinkOwner {
         endLink(ended, end);
     }
 
-    /** Plans the next attempt, once for each link. */
+    /** Schedules the next attempt, once per link. */
     private void endLink(@Nullable PrimaryLink ended, LinkEnd end) {
         long delayMs;
         boolean rejected;
@@ -230,46 +229,46 @@ final class ReplicationClient implements LinkOwner {
             up = false;
             link = null;
             if (stopped) {
-                over.complete(null);
+                closed.complete(null);
                 return;
             }
-            faults = upMs > STEADY_MS ? 0 : faults;
-            soon = upMs > SOON_MS_MAX ? 0 : soon;
+            faults = upMs > STABLE_MS ? 0 : faults;
+            retries = upMs > RETRY_MS_MAX ? 0 : retries;
             delayMs = delayMs(end, wasUp, upMs);
-            tell(end, wasUp, delayMs);
+            logEnd(end, wasUp, delayMs);
             rejected = takesOver && (end.kind() == LinkEnd.Kind.LATER || end.kind() == LinkEnd.Kind.FAULT);
         }
         if (end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC) {
-            // Half of a transaction may have been applied: neither this node nor a replica of it may continue from here.
+            // Half of a transaction may have been applied, so neither this node nor its replicas may continue from this offset.
             dataset.changeId();
         }
         replication.reached(this, LinkPhase.CONNECT);
         if (rejected) {
             replication.takeOverRejected(this);
         }
-        later(delayMs);
+        scheduleAttempt(delayMs);
     }
 
     private long delayMs(LinkEnd end, boolean wasUp, long upMs) {
         return switch (end.kind()) {
-            case LOST, LATER, SUPERSEDED -> upMs > SOON_MS_MAX ? 0 : Math.min(SOON_MS_MAX, SOON_MS << Math.min(soon++, 10));
+            case LOST, LATER, SUPERSEDED -> upMs > RETRY_MS_MAX ? 0 : Math.min(RETRY_MS_MAX, RETRY_MS << Math.min(retries++, 10));
             case FAULT, NEEDS_FULL_SYNC -> {
                 long offset = replication.offset();
-                // the stream has failed at the same offset twice, or has no room: a full sync may succeed where the stream cannot
-                needsAll |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || isFull()));
+                // the stream has failed twice at the same offset, or this node is out of memory: a full sync may succeed instead
+                needsFullSync |= end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC || (wasUp && (offset == faultOffset || isFull()));
                 faultOffset = offset;
-                long afterFaultMs = Math.min(AFTER_FAULT_MS_MAX, AFTER_FAULT_MS << Math.min(faults++, 10));
+                long backoffMs = Math.min(ERROR_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(faults++, 10));
                 if (!wasUp) {
-                    yield afterFaultMs;
+                    yield backoffMs;
                 }
-                failedStreams = upMs > AFTER_STREAMS_MS_MAX ? 0 : failedStreams;
-                yield Math.max(afterFaultMs, Math.min(AFTER_STREAMS_MS_MAX, AFTER_FAULT_MS << Math.min(2 * failedStreams++, 20)));
+                failedStreams = upMs > STREAM_RETRY_MS_MAX ? 0 : failedStreams;
+                yield Math.max(backoffMs, Math.min(STREAM_RETRY_MS_MAX, ERROR_RETRY_MS << Math.min(2 * failedStreams++, 20)));
             }
         };
     }
 
-    /** Logs a problem once, and not again while the same problem lasts. */
-    private void tell(LinkEnd end, boolean wasUp, long delayMs) {
+    /** Logs why a link was closed. A repeated reason is logged only at level verbose. */
+    private void logEnd(LinkEnd end, boolean wasUp, long delayMs) {
         boolean fault = end.kind() == LinkEnd.Kind.FAULT || end.kind() == LinkEnd.Kind.NEEDS_FULL_SYNC;
         if (fault) {
             log.warning("MASTER " + host + ":" + port + ": " + end.reason() + (dataset.present()
@@ -277,19 +276,19 @@ final class ReplicationClient implements LinkOwner {
         } else if (wasUp) {
             log.notice("Connection with master lost: " + end.reason());
             log.notice("Reconnecting to MASTER " + host + ":" + port);
-        } else if (!end.equals(told)) {
+        } else if (!end.equals(lastEnd)) {
             log.notice("MASTER " + host + ":" + port + ": " + end.reason());
         } else {
             log.verbose("MASTER " + host + ":" + port + ": " + end.reason());
         }
-        told = end;
+        lastEnd = end;
     }
 
-    // ---- what a link tells ----
+    // ---- callbacks of the link ----
 
     @Override
-    public boolean current(PrimaryLink asking) {
-        return !stopped && link == asking && replication.isCurrent(this);
+    public boolean current(PrimaryLink caller) {
+        return !stopped && link == caller && replication.isCurrent(this);
     }
 
     @Override
@@ -301,8 +300,8 @@ final class ReplicationClient implements LinkOwner {
             if (phase == LinkPhase.CONNECTED) {
                 up = true;
                 upSinceNanos = replication.clock().nanos();
-                told = null;
-                saidNothingKnown = false;
+                lastEnd = null;
+                loggedNoCachedPrimary = false;
             }
         }
         replication.reached(this, phase);
@@ -310,12 +309,12 @@ final class ReplicationClient implements LinkOwner {
 
     @Override
     public void accepted(PrimaryLink by) {
-        boolean asked;
+        boolean failoverRequested;
         synchronized (this) {
-            asked = takesOver;
+            failoverRequested = takesOver;
             takesOver = false;
         }
-        if (asked) {
+        if (failoverRequested) {
             replication.takenOver(this);
         }
     }
@@ -336,26 +335,26 @@ final class ReplicationClient implements LinkOwner {
     }
 
     @Override
-    public boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync place) {
-        boolean claimed = dataset.claim(() -> current(by), file, content, place);
+    public boolean claim(PrimaryLink by, ReceivedFile file, ReceivedFile.Content content, Handshake.Step.FullSync position) {
+        boolean claimed = dataset.claim(() -> current(by), file, content, position);
         if (claimed) {
-            hasCopy(by);
+            onSnapshotLoaded(by);
         }
         return claimed;
     }
 
     @Override
-    public boolean swapIn(PrimaryLink by, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
-        boolean swapped = dataset.swapIn(() -> current(by), data, rdb, place);
+    public boolean swapIn(PrimaryLink by, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync position) {
+        boolean swapped = dataset.swapIn(() -> current(by), data, rdb, position);
         if (swapped) {
-            hasCopy(by);
+            onSnapshotLoaded(by);
         }
         return swapped;
     }
 
-    private void hasCopy(PrimaryLink by) {
+    private void onSnapshotLoaded(PrimaryLink by) {
         synchronized (this) {
-            needsAll = false;
+            needsFullSync = false;
             faultOffset = -1;
         }
         replication.loaded(this, by.silentMs());
@@ -411,7 +410,7 @@ final class ReplicationClient implements LinkOwner {
         return replication.diskStallMs();
     }
 
-    /** More of the replication log is on disk. From any thread. */
+    /** Called when more of the replication log is on disk. Thread-safe. */
     void synced() {
         PrimaryLink open = link;
         if (open != null && up) {

@@ -5,12 +5,12 @@ import io.granary.slots.Slot;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Where the last change of each slot ends in the replication log. A reply that shows a slot may have to wait until the log
- * is safe up to this offset. Written while the log is locked. From any thread.
+ * The offset at which the last change of each slot ends in the replication log. A reply that reveals a slot's data may have to wait until
+ * the log is durable up to this offset. Written under the lock of the log, and read by any thread.
  *
- * <p>Without a cluster, keys are divided by their hash instead, and the number 0 stands for all of them.
+ * <p>Without a cluster, keys are partitioned by their hash instead, and the number 0 stands for all of them.
  *
- * <p>A change is noted before the lock of its slot is released. So a thread that has read the slot under this lock finds at least
+ * <p>A change is recorded before the lock of its slot is released. A thread that has read the slot under this lock therefore sees at least
  * the offset of what it has read.
  */
 final class SlotEnds {
@@ -25,7 +25,7 @@ final class SlotEnds {
         first = clustered ? 0 : 1;
     }
 
-    /** Notes a change of one slot, or of all slots. */
+    /** Records a change of one slot, or of all slots. */
     void changed(int slot, long offset) {
         if (slot >= first) {
             ofSlot.setOpaque(slot, offset);
@@ -35,7 +35,7 @@ final class SlotEnds {
         latest = offset;
     }
 
-    /** Notes the changes of a batch. Each of its units has changed one slot. */
+    /** Records the changes of a batch. Each of its units has changed one slot. */
     void changed(UnitBatch batch, long offset) {
         for (int i = 0; i < batch.count(); i++) {
             ofSlot.setOpaque(batch.slot(i), offset);

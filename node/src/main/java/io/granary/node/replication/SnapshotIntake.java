@@ -51,7 +51,7 @@ final class SnapshotIntake {
     private final PrimaryConnector connector;
     private final PrimarySettings settings;
     private final NodeLog log;
-    private final SyncRoom room;
+    private final SyncCapacity room;
     private volatile boolean closed;
     private volatile Runnable afterLoad = () -> { };
     /** Whether the last attempt has run out of memory beside the old data. */
@@ -84,7 +84,7 @@ final class SnapshotIntake {
 
     SnapshotIntake(
             Keyspace keyspace, Dataset dataset, NodeCondition condition, Persistence persistence, PrimaryConnector connector,
-            PrimarySettings settings, SyncRoom room, NodeLog log) {
+            PrimarySettings settings, SyncCapacity room, NodeLog log) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.dataset = dataset;
@@ -121,7 +121,7 @@ final class SnapshotIntake {
             return receiver.loaded(data, rdb);
         };
         // without old data, a file would save no memory
-        Way way = settings.loadsHow(isEmpty(), !outgrown && (isEmpty() || room.fitsBeside(source.memoryBytes())));
+        Way way = settings.loadsHow(isEmpty(), !outgrown && (isEmpty() || room.fitsInAddition(source.memoryBytes())));
         outgrown = false;
         room.syncing(true);
         try {
@@ -171,7 +171,7 @@ final class SnapshotIntake {
     }
 
     private ReadableByteChannel withinMemory(ReadableByteChannel source) {
-        return new StoppableChannel(source, room::isUsedUp);
+        return new StoppableChannel(source, room::isExhausted);
     }
 
     private void haveClientsWait() {
@@ -207,7 +207,7 @@ final class SnapshotIntake {
                     return load(new StoppableChannel(source, stop), file.plainLength(), LoadNotice.NONE, receiver::loaded);
                 }
                 // a node without data risks nothing with the low estimate
-                room.requireInstead(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
+                room.requireFitsAlone(Math.clamp(isEmpty() ? 0 : rdb.memoryBytes(), content.leastBytes(), content.mostBytes()));
                 return replaceBy(file, content, source, receiver);
             }
         }

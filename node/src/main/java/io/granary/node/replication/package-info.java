@@ -11,7 +11,7 @@
  * <ul>
  * <li>The replica loads the snapshot into memory while it serves its old data. A thread reads the snapshot from a bounded pipe.
  *     The new data replace the old data when the snapshot is complete and its checksum is right. After any error, the old data
- *     stay. This needs memory for both. Without this room ({@code SyncRoom}), the replica writes the snapshot to a
+ *     stay. This needs memory for both. Without this room ({@code SyncCapacity}), the replica writes the snapshot to a
  *     file and checks it, and only then removes the old data and loads the file ({@code SnapshotIntake}). Meanwhile it claims the
  *     offset of the file, and a promotion waits. If the load fails, the replica reports that it has no data, and does not save.
  * <li>The stream is applied where its bytes arrive ({@code StreamApplication}), unit by unit: a request, or all from MULTI to

@@ -118,7 +118,7 @@ class LoadingReplicaTest {
         valueBytes = 50_000;
         beginSecondLoad("--appendonly", "no", "--rdbcompression", "no");
         assertThat(replica.accepts("CONFIG", "SET", "memory-limit", "256kb")).isTrue();
-        awaitProblem("cannot finish the load");
+        awaitProblem("cannot finish loading");
         primary.kill();
         primary.start();
         Simulation.awaitLogged("becomes a primary when it has loaded", 0);

@@ -50,7 +50,8 @@ final class Situations {
     static void countOfProduction() {
         Situations log = new Situations();
         Simulation.count("an election during a split", log.during("step SPLIT", "the split ends", ELECTION, false));
-        Simulation.count("writes to all shards without a machine", log.inOrder("Going on without the silent", "all shards have gone on"));
+        Simulation.count("writes to all shards without a machine",
+                log.inOrder("Continuing without the unresponsive", "all shards have gone on"));
         Simulation.count("a history that has diverged", log.inOrder("Requested offset for second ID"));
         Simulation.count("a primary that has lost its data", log.inOrder("the data files of", "started without all of its data"));
         Simulation.count("a folder that is set back", log.inOrder("is set back"));

@@ -103,7 +103,7 @@ final class Guesses {
     private void replication() {
         if (!node.inStep() && info.number("loading") != 1) {
             String reason = !info.text("master_link_down_reason").isEmpty() ? ": " + info.text("master_link_down_reason")
-                    : info.number("master_sync_in_progress") == 1 ? " yet: it receives all data" : "";
+                    : info.number("master_sync_in_progress") == 1 ? " yet: a full sync is running" : "";
             problems.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason));
         }
         info.fields().keySet().stream().filter(field -> field.startsWith("slow_slave")).map(info::parts).forEach(parts -> {
@@ -111,7 +111,7 @@ final class Guesses {
             if (parts.text("port").matches("\\d{1,5}")) {
                 String replica = parts.text("ip") + ":" + parts.text("port");
                 problems.add(Problem.of(ProblemCode.REPLICA_SLOW, Effect.AT_RISK,
-                                "sends all data to " + replica + " again and again, because clients write faster than it receives")
+                                "repeats the full sync of " + replica + ", because clients write faster than it receives")
                         .with(List.of(replica)).fact("waiting-bytes", parts.number("waiting_bytes")));
             }
         });

@@ -56,7 +56,7 @@ public final class Leaving {
     /** What the removal gives up if the node may have writes that no running primary has. */
     public Optional<String> loss() {
         String lost = "writes that only " + leaver.address() + " has are lost";
-        return waitingPrimary().map(primary -> slotsOf(primary) + "it has started again, and may lack data; " + lost)
+        return waitingPrimary().map(primary -> slotsOf(primary) + "it has restarted, and may lack data; " + lost)
                 .or(() -> survey.owners().stream().filter(owner -> !owner.reachable() && follows(owner)).findFirst()
                         .map(primary -> slotsOf(primary) + "it does not answer; unless it returns with its data, " + lost))
                 .or(() -> leaver.reachable() || !leaver.isPrimary() ? Optional.empty()

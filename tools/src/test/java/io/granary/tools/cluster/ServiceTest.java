@@ -339,7 +339,7 @@ class ServiceTest {
     @Test
     void aReplicaThatIsTooSlowGetsALargerLimit() {
         String slow = "slow_slave0:ip=b,port=7002,waiting_bytes=300000000\nslow_slave1:ip=c,port=<unknown-replica-port>,waiting_bytes=5";
-        String task = "a:7001 sends all data to b:7002 again and again, because clients write faster than it receives. Run granary call "
+        String task = "a:7001 repeats the full sync of b:7002, because clients write faster than it receives. Run granary call "
                 + "a:7001 CONFIG SET client-output-buffer-limit 'replica 573mb 573mb 60' repl-backlog-size 573mb";
         Survey between = primaryAndReplica(slow, "master_link_status:up");
         assertFirstLine(between, task);
@@ -352,7 +352,7 @@ class ServiceTest {
         assertFirstLine(primaryAndReplica("", "master_link_status:down\nmaster_link_down_reason:NOAUTH Authentication required"),
                 "b:7002 has no link to its primary: NOAUTH Authentication required. " + ProblemCode.REPLICA_LINK.advice());
         assertFirstLine(primaryAndReplica("", "master_link_status:down\nmaster_sync_in_progress:1"),
-                "b:7002 has no link to its primary yet: it receives all data. " + ProblemCode.REPLICA_LINK.advice());
+                "b:7002 has no link to its primary yet: a full sync is running. " + ProblemCode.REPLICA_LINK.advice());
     }
 
     @Test

@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the log for a replica that has the data up to an offset and has not connected yet. Clients may write more than the backlog holds
- * before it does. The log is kept for a minute at most, and within the output limit of replicas and the memory of the node.
+ * Retains the log for a replica that has the data up to an offset and has not connected yet. Clients may write more than the backlog holds
+ * before it connects. The log is retained for at most a minute, and within the output limit of replicas and the memory of the node.
  */
 public final class AwaitedReplica {
 
-    private static final long WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final ReplicationLog history;
     private final Backlog backlog;
@@ -23,7 +23,7 @@ public final class AwaitedReplica {
     private final Clock clock;
 
     @GuardedBy("this")
-    private @Nullable LogReader place;
+    private @Nullable LogReader reader;
 
     @GuardedBy("this")
     private long sinceNanos;
@@ -36,39 +36,39 @@ public final class AwaitedReplica {
     }
 
     /**
-     * Keeps the log from its end on, and returns this offset. The next change names its database. This node is a primary, and the locks of
-     * all slots are held.
+     * Retains the log from its current end, and returns that offset. The next change selects its database. This node must be a primary, and
+     * the locks of all slots must be held.
      */
     public synchronized long expect() {
         release();
         backlog.prepare();
         long offset = history.offset();
-        place = history.reader(offset);
+        reader = history.reader(offset);
         sinceNanos = clock.nanos();
         return offset;
     }
 
-    /** A replica continues after an offset, and keeps the log itself. */
+    /** Called when a replica resumes after an offset, and so retains the log itself. */
     synchronized void arrived(long offset) {
-        if (place != null && place.offset() == offset) {
+        if (reader != null && reader.offset() == offset) {
             release();
         }
     }
 
-    /** Gives the log up if a limit is reached. */
+    /** Releases the log if a limit is reached. */
     synchronized void tick(MemoryBudget budget) {
         long bytesMax = settings.output().hard();
-        if (place != null && (clock.nanos() - sinceNanos > WAIT_NANOS || (bytesMax > 0 && place.behind() > bytesMax)
-                || budget.mustGiveWay(MemoryPart.LOG, place.behind() - settings.backlogBytes()))) {
+        if (reader != null && (clock.nanos() - sinceNanos > TIMEOUT_NANOS || (bytesMax > 0 && reader.behind() > bytesMax)
+                || budget.mustGiveWay(MemoryPart.LOG, reader.behind() - settings.backlogBytes()))) {
             release();
         }
     }
 
-    /** No longer keeps the log. */
+    /** Releases the retained log. */
     public synchronized void release() {
-        if (place != null) {
-            place.close();
-            place = null;
+        if (reader != null) {
+            reader.close();
+            reader = null;
         }
     }
 }

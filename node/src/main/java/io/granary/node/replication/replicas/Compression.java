@@ -17,26 +17,26 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns all that is sent to a distant replica into one compressed stream. On the event loop of the connection.
+ * Compresses everything that is sent to a remote replica into one stream. Runs on the event loop of the connection.
  *
- * <p>Compression costs about as much CPU time as the writes themselves, and the event loop has other clients. So the stream leaves in
- * pieces, with a pause after each, in which further writes gather. Only {@link #CHEAP_BYTES_PER_SECOND} are compressed in any case. The
- * rest is compressed only while the line is slow, and otherwise costs little more than a copy.
+ * <p>Compression costs about as much CPU time as the writes themselves, and the event loop has other clients. The stream is therefore sent
+ * in chunks, with a pause after each, in which further writes accumulate. Only {@link #CHEAP_BYTES_PER_SECOND} are always compressed. The
+ * rest is compressed only while the network is slow, and otherwise costs little more than a copy.
  *
- * <p>A write is complete after the pause of its last piece. The senders wait for this, so at most one round of the log or one part of
- * a snapshot waits here.
+ * <p>A write completes after the pause of its last chunk. The senders wait for that, so at most one round of the log or one part of a
+ * snapshot is queued here.
  */
 final class Compression extends ChannelOutboundHandlerAdapter {
 
     static final long CHEAP_BYTES_PER_SECOND = 1 << 20;
 
     /** It takes less than a millisecond to compress this. */
-    private static final int PIECE_BYTES = 64 * 1024;
-    private static final int STORED_PIECE_BYTES = 512 * 1024;
-    /** Each piece has a fixed cost at both ends, so the pause is longer after one that is not full. */
+    private static final int CHUNK_BYTES = 64 * 1024;
+    private static final int STORED_CHUNK_BYTES = 512 * 1024;
+    /** Each chunk has a fixed cost at both ends, so the pause is longer after one that is not full. */
     private static final long PAUSE_MS = 10;
     private static final long PAUSE_AFTER_FULL_MS = 1;
-    /** The line is slow for a second after the socket has needed so long for a piece. */
+    /** The network counts as slow for a second after the socket has needed this long for a chunk. */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -45,7 +45,7 @@ final class Compression extends ChannelOutboundHandlerAdapter {
     private final LongSupplier nanos;
     private final ConnectionCompressor compressor;
     private final Queue<Write> waiting = new ArrayDeque<>();
-    /** From the beginning of a piece to the end of its pause. */
+    /** True from the start of a chunk to the end of its pause. */
     private boolean busy;
     private long secondNanos;
     private long bytesInSecond;
@@ -70,26 +70,26 @@ final class Compression extends ChannelOutboundHandlerAdapter {
             return;
         }
         busy = true;
-        ByteBuf piece = context.alloc().directBuffer();
+        ByteBuf chunk = context.alloc().directBuffer();
         boolean compresses = isWorthwhile();
         compressor.compress(compresses);
         List<ChannelPromise> ended = new ArrayList<>();
-        int room = compresses ? PIECE_BYTES : STORED_PIECE_BYTES;
-        while (room > 0 && !waiting.isEmpty()) {
+        int remaining = compresses ? CHUNK_BYTES : STORED_CHUNK_BYTES;
+        while (remaining > 0 && !waiting.isEmpty()) {
             ByteBuf bytes = waiting.element().bytes();
-            int length = Math.min(room, bytes.readableBytes());
-            compressor.write(bytes.readSlice(length), piece);
-            room -= length;
+            int length = Math.min(remaining, bytes.readableBytes());
+            compressor.write(bytes.readSlice(length), chunk);
+            remaining -= length;
             bytesInSecond += length;
             if (!bytes.isReadable()) {
                 bytes.release();
                 ended.add(waiting.remove().promise());
             }
         }
-        compressor.flush(piece);
+        compressor.flush(chunk);
         long writtenNanos = nanos.getAsLong();
-        long pauseMs = room == 0 ? PAUSE_AFTER_FULL_MS : PAUSE_MS;
-        context.writeAndFlush(piece).addListener(result -> taken(context, result, writtenNanos, pauseMs, ended));
+        long pauseMs = remaining == 0 ? PAUSE_AFTER_FULL_MS : PAUSE_MS;
+        context.writeAndFlush(chunk).addListener(result -> onWritten(context, result, writtenNanos, pauseMs, ended));
     }
 
     private boolean isWorthwhile() {
@@ -101,7 +101,7 @@ final class Compression extends ChannelOutboundHandlerAdapter {
         return bytesInSecond < CHEAP_BYTES_PER_SECOND || now - slowUntilNanos < 0;
     }
 
-    private void taken(ChannelHandlerContext context, Future<?> result, long writtenNanos, long pauseMs, List<ChannelPromise> ended) {
+    private void onWritten(ChannelHandlerContext context, Future<?> result, long writtenNanos, long pauseMs, List<ChannelPromise> ended) {
         long now = nanos.getAsLong();
         if (now - writtenNanos >= SLOW_NANOS) {
             slowUntilNanos = now + SECOND_NANOS;
@@ -113,7 +113,7 @@ final class Compression extends ChannelOutboundHandlerAdapter {
                 flush(context);
             }, pauseMs, TimeUnit.MILLISECONDS);
         } else {
-            // the next piece would not continue the stream
+            // the next chunk would not continue the stream
             context.close();
             ended.forEach(promise -> promise.tryFailure(result.cause()));
         }

@@ -31,20 +31,20 @@ public final class DuplicateReplicas {
         this.duplicates = duplicates;
     }
 
-    /** Another address than on the bus proves nothing by itself, because a network may translate addresses. */
-    void requireOriginal(@Nullable InetAddress host, ReplicaCapabilities terms) {
-        NodeId identity = terms.identity();
+    /** An address that differs from the one on the bus proves nothing by itself, because of NAT. */
+    void requireOriginal(@Nullable InetAddress host, ReplicaCapabilities capabilities) {
+        NodeId identity = capabilities.identity();
         ClusterView cluster = view.get();
         NodeView member = identity == null || cluster == null ? null : cluster.node(identity);
         if (member == null || host == null) {
             return;
         }
         String ip = NetUtil.toAddressString(host);
-        if (ip.equals(member.ip()) && (terms.port() == member.port() || terms.port() == member.tlsPort())) {
+        if (ip.equals(member.ip()) && (capabilities.port() == member.port() || capabilities.port() == member.tlsPort())) {
             return;
         }
-        // a duplicate may ask before the bus has found it
-        if (isLinkedElsewhere(member.id(), host, terms.port())
+        // a duplicate may request a sync before the bus has detected it
+        if (isLinkedElsewhere(member.id(), host, capabilities.port())
                 || duplicates.get().stream().anyMatch(each -> each.id().equals(member.id()) && each.ip().equals(ip))) {
             throw new CommandException("NOMASTERLINK Another process with the node ID of this replica runs at " + member.address());
         }

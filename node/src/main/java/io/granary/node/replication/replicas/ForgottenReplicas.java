@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the data of a replica whose primary has forgotten it. A primary that starts waits for the nodes of its shard that it knows or
- * hears of. But its folder may be older than all other nodes of its cluster. It then serves at once, and a full sync would replace the only
- * copy of the later writes.
+ * Protects the data of a replica that its primary no longer knows. A starting primary waits for the nodes of its shard that it knows or
+ * learns of. But its directory may be older than all other nodes of its cluster. It then serves at once, and a full sync would overwrite
+ * the only copy of the later writes.
  *
- * <p>The replica says whether its data are promised, because the folder of the primary may be older than the promise, too.
+ * <p>The replica reports whether its data was written under a write quorum, because the primary's directory may predate that, too.
  */
 public final class ForgottenReplicas {
 
@@ -32,13 +32,13 @@ public final class ForgottenReplicas {
 
     /**
      * Refuses a node with writes that this primary lacks, if the node is unknown, or its history is another {@link HistoryIds branch}. In
-     * other cases an election or the wait of a start has given these writes up. An operator promotes a refused node, or resets it.
+     * other cases, an election or the wait after a start has already discarded these writes. An operator promotes or resets a refused node.
      */
-    void requireNoLaterWrites(ReplicaCapabilities terms, String historyId, long next) {
-        NodeId replica = terms.identity();
+    void requireNoLaterWrites(ReplicaCapabilities capabilities, String historyId, long next) {
+        NodeId replica = capabilities.identity();
         ClusterView cluster = view.get();
-        // a replica that asks for a full sync has found its data to be wrong
-        if (replica == null || cluster == null || !terms.keepsData() || next < 0 || history.ids().includes(historyId, next)) {
+        // a replica that requests a full sync has found its data to be invalid
+        if (replica == null || cluster == null || !capabilities.keepsData() || next < 0 || history.ids().includes(historyId, next)) {
             return;
         }
         // such a primary has waited for no replica at its start, and has no file that could name its branch

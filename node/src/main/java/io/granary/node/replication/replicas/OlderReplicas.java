@@ -10,8 +10,8 @@ import java.net.InetAddress;
 import java.util.function.Supplier;
 
 /**
- * The replicas that cannot take {@code cluster-promise} over: Redis and Valkey. If such a member of the cluster is elected, it
- * acknowledges writes without a quorum. A server outside of the cluster is never elected, so it may replicate.
+ * Refuses the replicas that cannot uphold {@code cluster-promise}: Redis and Valkey. If such a member of the cluster is elected, it
+ * acknowledges writes without a quorum. A server outside the cluster is never elected, so it may replicate.
  */
 public final class OlderReplicas {
 
@@ -19,7 +19,7 @@ public final class OlderReplicas {
     private final Supplier<ClusterView> view;
     private final Configuration configuration;
 
-    /** @param view asked only while the cluster has a promise */
+    /** @param view called only while the cluster has {@code cluster-promise} */
     public OlderReplicas(Replicas replicas, Supplier<ClusterView> view, Configuration configuration) {
         this.replicas = replicas;
         this.view = view;
@@ -27,12 +27,13 @@ public final class OlderReplicas {
     }
 
     /**
-     * Refuses such a member if it is new in this shard: without data it is not elected. A member that has the data may be elected in any
-     * case, so it gets the later writes, too.
+     * Refuses such a member if it is new in this shard, because it is not elected without data. A member that has the data may be elected
+     * in any case, so it gets the later writes, too.
      */
-    void requireNoNewMember(ClientSession session, ReplicaCapabilities terms, String historyId) {
-        if (configuration.promise().isLinearizable() && terms.level() == FeatureLevel.REDIS && !replicas.history().ids().knows(historyId)
-                && isMember(session, terms)) {
+    void requireNoNewMember(ClientSession session, ReplicaCapabilities capabilities, String historyId) {
+        if (configuration.promise().isLinearizable() && capabilities.level() == FeatureLevel.REDIS
+                && !replicas.history().ids().knows(historyId)
+                && isMember(session, capabilities)) {
             throw new CommandException(
                     "NOMASTERLINK This cluster has a promise (cluster-promise) that the replica cannot keep. Replace the "
                     + "replica with Granary, or run 'granary promise off'");
@@ -40,11 +41,11 @@ public final class OlderReplicas {
     }
 
     /** Redis and Valkey do not report their ID, so they are found by their address. */
-    private boolean isMember(ClientSession session, ReplicaCapabilities terms) {
+    private boolean isMember(ClientSession session, ReplicaCapabilities capabilities) {
         InetAddress peer = session.profile().host();
         String ip = peer == null ? "" : IpAddress.text(peer);
-        return terms.port() != 0 && view.get().nodes().stream().anyMatch(node ->
-                (node.ip().equals(ip) || node.ip().equals(terms.address()))
-                        && (node.port() == terms.port() || node.tlsPort() == terms.port()));
+        return capabilities.port() != 0 && view.get().nodes().stream().anyMatch(node ->
+                (node.ip().equals(ip) || node.ip().equals(capabilities.address()))
+                        && (node.port() == capabilities.port() || node.tlsPort() == capabilities.port()));
     }
 }

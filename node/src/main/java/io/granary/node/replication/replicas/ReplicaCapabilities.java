@@ -12,8 +12,8 @@ import io.granary.slots.packed.ListpackDialect;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica has told with REPLCONF, before and after it asked for a sync. Its event loop writes the fields. Other threads may
- * read the fields that are not volatile only as they were when the replica asked for the sync.
+ * What a replica has announced with REPLCONF, before and after its sync request. Its event loop writes the fields. Other threads may read
+ * the non-volatile fields only as they were at the sync request.
  */
 final class ReplicaCapabilities {
 
@@ -57,7 +57,7 @@ final class ReplicaCapabilities {
         address = announced;
     }
 
-    /** The port on which the replica serves clients; 0 if it has not told it. */
+    /** The port on which the replica serves clients; 0 if it has not announced it. */
     int port() {
         return port;
     }
@@ -81,7 +81,7 @@ final class ReplicaCapabilities {
         return keepsData;
     }
 
-    /** Notes a capability of the replica. Unknown capabilities are ignored. */
+    /** Records a capability of the replica. Unknown capabilities are ignored. */
     void capability(String name) {
         endMark |= name.equalsIgnoreCase("eof");
         renames |= name.equalsIgnoreCase("psync2");
@@ -115,12 +115,12 @@ final class ReplicaCapabilities {
         return valid ? new NodeId(text.substring(0, NodeId.LENGTH)) : null;
     }
 
-    /** The node ID of the replica; null if it has not told it. */
+    /** The node ID of the replica; null if it has not announced it. */
     @Nullable NodeId identity() {
         return identity;
     }
 
-    /** Notes the version of Valkey on which the replica runs. */
+    /** Records the Valkey version of the replica. */
     void version(String text) {
         String major = text.replaceFirst("\\..*", "");
         int number = major.matches("[0-9]{1,4}") ? Integer.parseInt(major) : 0;
@@ -137,19 +137,19 @@ final class ReplicaCapabilities {
         return hidesImports || backup || snapshotOnly ? ListpackDialect.PADDED : dialect;
     }
 
-    /** Whether the replica is a Valkey server from version 8 on. Earlier ones do not tell their version. */
+    /** Whether the replica runs Valkey 8 or later. Earlier versions do not announce their version. */
     boolean isValkey() {
         return movesSlots && !hidesImports;
     }
 
-    /** Whether the replica is a Valkey server from version 9 on. Granary nodes tell such a version, too. */
+    /** Whether the replica runs Valkey 9 or later. Granary nodes announce such a version, too. */
     boolean isValkey9() {
         return ofValkey9 && !hidesImports;
     }
 
     /**
-     * How many databases of a cluster the replica has: {@code capa databases:16}. Valkey does not tell, so from version 9 on all are
-     * expected.
+     * The number of databases that the replica has in a cluster: {@code capa databases:16}. Valkey does not announce it, so version 9 and
+     * later are assumed to have all.
      */
     int databases() {
         return databases;
@@ -163,7 +163,7 @@ final class ReplicaCapabilities {
         maxMemory = Math.max(0, bytes);
     }
 
-    /** How much uncompressed data a replica with compressed data can hold; 0 if it has not told that. */
+    /** How much uncompressed data a replica with compressed data can hold; 0 if it has not announced that. */
     long expansionLimit() {
         return expansionLimit;
     }
@@ -172,16 +172,16 @@ final class ReplicaCapabilities {
         expansionLimit = bytes;
     }
 
-    /** The {@code replica-priority} that the replica has told. Redis and Valkey tell none. */
+    /** The {@code replica-priority} that the replica has announced. Redis and Valkey announce none. */
     int priority() {
         return priority;
     }
 
-    void priority(long told) {
-        priority = Math.clamp(told, 0, Integer.MAX_VALUE);
+    void priority(long announced) {
+        priority = Math.clamp(announced, 0, Integer.MAX_VALUE);
     }
 
-    /** As {@link ReplicaFitness#diskStallMs}. */
+    /** See {@link ReplicaFitness#diskStallMs}. */
     long diskStallMs() {
         return diskStallMs;
     }
@@ -246,8 +246,8 @@ final class ReplicaCapabilities {
     }
 
     /**
-     * Whether the line to the replica may be slow: {@code distant}. All that follows the answer to PSYNC is then compressed
-     * ({@link Compression}). The snapshot goes through a file, so that the line does not delay other snapshots.
+     * Whether the network to the replica may be slow: {@code distant}. Everything after the reply to PSYNC is then compressed
+     * ({@link Compression}). The snapshot goes through a file, so that the slow network does not delay other snapshots.
      */
     boolean distant() {
         return distant;
@@ -267,7 +267,7 @@ final class ReplicaCapabilities {
         return Codec.common(codec, snapshotOnly || backup ? own.files() : own.replication());
     }
 
-    /** Whether the snapshot shall contain no keys: {@code rdb-filter-only} includes only the parts that it names. */
+    /** Whether the snapshot must contain no keys: {@code rdb-filter-only} includes only the parts that it lists. */
     boolean filtered() {
         return filtered;
     }

@@ -17,17 +17,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How promptly the replicas of this primary confirm its log. The in-sync policy admits a replica that has caught up, and excludes a silent
- * one.
+ * Tracks how promptly the replicas of this primary acknowledge its log. The in-sync policy admits a replica that has caught up, and
+ * excludes an unresponsive one.
  *
- * <p>A replica has <em>caught up</em> if it has confirmed the log as it was a second ago. It is <em>silent</em> from one of these moments
- * until it confirms something new:
- *
+ * <p>A replica has <em>caught up</em> if it has acknowledged the log as it was a second ago. It is <em>unresponsive</em> from one of these
+ * moments until it acknowledges something new:
  * <ul>
  * <li>It is not connected, and its host refuses connections.
- * <li>With {@code cluster-replica-exclusion}: it owes a confirmation, and is silent on the bus.
- * <li>With {@code cluster-replica-exclusion}: it has owed a confirmation for three quarters of the node timeout, for example because its
- *     disk is full. Only the time counts in which this primary holds its lease.
+ * <li>With {@code cluster-replica-exclusion}: an acknowledgement is outstanding, and the replica is silent on the bus.
+ * <li>With {@code cluster-replica-exclusion}: an acknowledgement has been outstanding for three quarters of the node timeout, for example
+ *     because its disk is full. Only the time counts in which this primary holds its lease.
  * </ul>
  */
 final class ReplicaConfirmations {
@@ -35,7 +34,7 @@ final class ReplicaConfirmations {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A longer time between two updates was a pause of this process. A shorter wait is no reason to renew the lease of an idle primary. */
+    /** A longer time between two updates was a stall of this process. A shorter wait is no reason to renew the lease of an idle primary. */
     private static final long STEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     private record Sample(long nanos, long offset) {}
@@ -43,9 +42,9 @@ final class ReplicaConfirmations {
     private static final class Progress {
         private long offset;
         private long confirmedNanos;
-        private boolean owes;
-        private long owedNanos;
-        private boolean silent;
+        private boolean outstanding;
+        private long outstandingNanos;
+        private boolean unresponsive;
         private boolean counted;
 
         Progress(long nowNanos) {
@@ -71,7 +70,7 @@ final class ReplicaConfirmations {
     }
 
     /** Begins an update, with the end of the log and the other nodes of the shard. */
-    void begin(long offset, Set<NodeId> present) {
+    void begin(long offset, Set<NodeId> shardNodes) {
         long nowNanos = clock.nanos();
         stepNanos = Math.min(nowNanos - updatedNanos, STEP_NANOS_MAX);
         updatedNanos = nowNanos;
@@ -79,53 +78,53 @@ final class ReplicaConfirmations {
         if (samples.isEmpty() || nowNanos - samples.getLast().nanos >= SAMPLE_NANOS) {
             samples.add(new Sample(nowNanos, offset));
         }
-        replicas.keySet().retainAll(present);
+        replicas.keySet().retainAll(shardNodes);
     }
 
     /**
-     * Notes the state of a replica.
+     * Records the state of a replica.
      *
-     * @param offset what the replica has confirmed; 0 if it is not connected
-     * @param owes false if the replica has the whole log, and has said so lately
+     * @param offset the offset that the replica has acknowledged; 0 if it is not connected
+     * @param outstanding false if the replica has recently acknowledged the whole log
      */
-    void update(NodeId replica, boolean connected, long offset, boolean owes, @Nullable Unreachable bus) {
+    void update(NodeId replica, boolean connected, long offset, boolean outstanding, @Nullable Unreachable bus) {
         Progress progress = replicas.computeIfAbsent(replica, _ -> new Progress(updatedNanos));
-        if (!owes || offset > progress.offset) {
+        if (!outstanding || offset > progress.offset) {
             progress.offset = offset;
             progress.confirmedNanos = updatedNanos;
-            progress.owes = false;
-            progress.owedNanos = 0;
-            progress.silent = false;
-        } else if (!progress.silent) {
-            if (progress.owes && exclusion.value() && (progress.owedNanos < STEP_NANOS_MAX || holdsLease.getAsBoolean())) {
-                progress.owedNanos += stepNanos;
+            progress.outstanding = false;
+            progress.outstandingNanos = 0;
+            progress.unresponsive = false;
+        } else if (!progress.unresponsive) {
+            if (progress.outstanding && exclusion.value() && (progress.outstandingNanos < STEP_NANOS_MAX || holdsLease.getAsBoolean())) {
+                progress.outstandingNanos += stepNanos;
             }
-            progress.owes = true;
+            progress.outstanding = true;
             boolean unreachable = bus != null && exclusion.value() && updatedNanos - progress.confirmedNanos > SAMPLE_NANOS;
-            progress.silent = (bus == Unreachable.REFUSES && !connected) || unreachable
-                    || progress.owedNanos > TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value()) / 4 * 3;
+            progress.unresponsive = (bus == Unreachable.REFUSES && !connected) || unreachable
+                    || progress.outstandingNanos > TimeUnit.MILLISECONDS.toNanos(nodeTimeoutMs.value()) / 4 * 3;
         }
     }
 
-    /** This node is no longer a primary with a write quorum. */
+    /** Called when this node is no longer a primary with a write quorum. */
     void clear() {
         replicas.clear();
         samples.clear();
     }
 
-    boolean isSilent(NodeId replica) {
+    boolean isUnresponsive(NodeId replica) {
         Progress progress = replicas.get(replica);
-        return progress != null && progress.silent;
+        return progress != null && progress.unresponsive;
     }
 
     boolean isCaughtUp(NodeId replica, long offset) {
-        return !samples.isEmpty() && offset >= samples.getFirst().offset && !isSilent(replica);
+        return !samples.isEmpty() && offset >= samples.getFirst().offset && !isUnresponsive(replica);
     }
 
-    /** The silent replicas that have ceased to count since the last call. */
+    /** The unresponsive replicas that have left the in-sync set since the last call. */
     List<NodeId> takeExcluded(Predicate<NodeId> counts) {
         List<NodeId> excluded = replicas.entrySet().stream()
-                .filter(each -> each.getValue().silent && each.getValue().counted && !counts.test(each.getKey()))
+                .filter(each -> each.getValue().unresponsive && each.getValue().counted && !counts.test(each.getKey()))
                 .map(Map.Entry::getKey).toList();
         replicas.forEach((node, progress) -> progress.counted = counts.test(node));
         return excluded;

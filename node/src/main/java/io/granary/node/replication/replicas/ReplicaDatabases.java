@@ -8,8 +8,8 @@ import io.granary.slots.keyspace.Keyspace;
 import java.util.stream.Stream;
 
 /**
- * Keeps replicas away that have fewer databases of the cluster than this node uses ({@code cluster-databases}). They would lose the keys
- * of the others.
+ * Refuses replicas that have fewer databases than this node uses in a cluster ({@code cluster-databases}). They would lose the keys of the
+ * others.
  */
 final class ReplicaDatabases {
 
@@ -26,13 +26,13 @@ final class ReplicaDatabases {
         databases.onTooMany(this::disconnectWithout);
     }
 
-    /** A replica has connected or disconnected. */
+    /** Called when a replica has connected or disconnected. */
     synchronized void recount() {
         databases.fewest(Stream.of(links.all()).map(link -> new Reader(link.databases(), link.name()))
                 .min((one, other) -> Integer.compare(one.databases(), other.databases())).orElse(Reader.NONE));
     }
 
-    /** Disconnects the replicas to which this node cannot pass on what its own primary has sent. */
+    /** Disconnects the replicas to which this node cannot forward what its own primary has sent. */
     private void disconnectWithout(int number) {
         for (ReplicaLink link : links.all()) {
             if (link.databases() <= number && link.drop()) {
@@ -43,8 +43,8 @@ final class ReplicaDatabases {
     }
 
     /**
-     * Refuses a replica that has no place for some keys of this node. The code of the error tells also redis-server to try again later,
-     * without a full sync.
+     * Refuses a replica that lacks the database of some keys of this node. The error code makes Redis retry later, too, without a full
+     * sync.
      */
     void requireEnough(int ofReplica) {
         int all = keyspace.clustered() ? keyspace.numbers().countAtServer(0) : 0;

@@ -6,26 +6,26 @@ import io.granary.gossip.ReplicaPriority;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The judgement of a replica for all mechanisms that act without an operator: whether it may replace a primary that still runs, and whether
- * writers wait for it. Elections and the write quorum do not ask, because they protect acknowledged writes. For
- * elections, a replica judges itself ({@code SyncRoom}), which only decides between equal data.
+ * The assessment of a replica for all automatic mechanisms: whether it may replace a primary that is still running, and whether writers are
+ * throttled for it. Elections and the write quorum do not use it, because they protect acknowledged writes. For elections, a replica
+ * assesses itself ({@code SyncCapacity}), which only breaks ties between equal data.
  *
- * <p>A replica's disk is compared with that of its primary, which must have waited twice as long. A node remembers its longest wait for a
- * while. So two slow disks cause no failover, and each further one needs a wait that is twice as long as the one before.
+ * <p>A replica's disk is compared with that of its primary, which must have stalled twice as long. A node remembers its longest stall for a
+ * while. Two slow disks therefore cause no failover, and each further failover needs a stall that is twice as long as the last.
  *
- * @param node null outside a cluster, and for a replica of Redis or Valkey, which does not tell its primary who it is
- * @param maxMemory 0 if it has no limit, or has not told it
- * @param diskStallMs its longest recent wait for its disk; 0 if there was none, and {@link Long#MAX_VALUE} if it cannot write its files
- * @param toldPriority the priority in its acknowledgements, which counts only without {@code node}
+ * @param node null outside a cluster, and for a Redis or Valkey replica, which does not send its ID to its primary
+ * @param maxMemory 0 if it has no limit, or has not announced it
+ * @param diskStallMs its longest recent disk stall; 0 if there was none, and {@link Long#MAX_VALUE} if it cannot write its files
+ * @param ackedPriority the priority in its acknowledgements, which counts only without {@code node}
  */
-public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs, int toldPriority) {
+public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs, int ackedPriority) {
 
-    /** Of a replica that has told no priority. */
+    /** For a replica that has announced no priority. */
     public ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskStallMs) {
         this(node, maxMemory, diskStallMs, ReplicaPriority.DEFAULT);
     }
 
-    /** Why a replica should not take over, the most harmless reason first. */
+    /** Why a replica should not take over, the least serious reason first. */
     public enum Objection {
         NONE("may take over"),
         BAD_DISK("has no better disk"),
@@ -40,22 +40,22 @@ public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskS
             this.clause = clause;
         }
 
-        /** Continues the address of the replica. */
+        /** The predicate of a sentence whose subject is the address of the replica. */
         public String clause() {
             return clause;
         }
     }
 
-    /** The worst objection that the bus alone shows. */
+    /** The most serious objection that the bus alone shows. */
     public static Objection objection(NodeView node) {
         return new ReplicaFitness(node, 0, 0).objection(0, 0);
     }
 
     /**
-     * The worst objection.
+     * The most serious objection.
      *
      * @param neededBytes see {@link #neededBytes}
-     * @param primaryWaitMs for how long the primary has been waiting for its own disk
+     * @param primaryWaitMs how long the primary has been waiting for its own disk
      */
     public Objection objection(long neededBytes, long primaryWaitMs) {
         if (maxMemory > 0 && maxMemory < neededBytes) {
@@ -64,7 +64,7 @@ public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskS
         if (is(NodeFlag.PFAIL) || is(NodeFlag.FAIL)) {
             return Objection.SILENT;
         }
-        if (!standsForElection()) {
+        if (!isElectable()) {
             return Objection.NO_FAILOVER;
         }
         if (priority() == ReplicaPriority.NEVER) {
@@ -78,18 +78,18 @@ public record ReplicaFitness(@Nullable NodeView node, long maxMemory, long diskS
         return maxMemory == 0 ? usedBytes : Math.min(usedBytes, maxMemory);
     }
 
-    /** Whether the replica can be elected when its primary fails, in spite of any objection. */
-    public boolean standsForElection() {
+    /** Whether the replica can be elected when its primary fails, despite any objection. */
+    public boolean isElectable() {
         return !is(NodeFlag.NOFAILOVER);
     }
 
-    /** Writers wait so that a failover loses little. They gain nothing from a replica that the operator keeps for another purpose. */
+    /** Writers are throttled so that a failover loses little. They gain nothing from a replica that is not meant to take over. */
     boolean maySlowWriters() {
-        return node == null ? toldPriority != ReplicaPriority.NEVER : ReplicaPriority.isMeantToTakeOver(node.priority(), node.flags());
+        return node == null ? ackedPriority != ReplicaPriority.NEVER : ReplicaPriority.isMeantToTakeOver(node.priority(), node.flags());
     }
 
     public int priority() {
-        return node == null ? toldPriority : node.priority();
+        return node == null ? ackedPriority : node.priority();
     }
 
     private boolean is(NodeFlag flag) {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares the feature levels of the replicas with what this node's data and commands need ({@link FeatureLevel}).
  *
- * <p>A full sync fails at the first value that a replica does not know. The key of this value is kept. As long as it has such a
- * value, replicas that do not know it are refused, because another full sync would also fail.
+ * <p>A full sync fails at the first value that a replica does not support, and the key of that value is recorded. While the key has such a
+ * value, replicas that do not support it are refused, because another full sync would also fail.
  */
 final class ReplicaLevels {
 
@@ -37,7 +37,7 @@ final class ReplicaLevels {
     private final LogFeatures features;
     private final Keyspace keyspace;
     private final NodeLog log;
-    private volatile @Nullable TooNewValueException obstacle;
+    private volatile @Nullable TooNewValueException unsupportedValue;
     private volatile @Nullable Refusal ofUnknownDialects;
 
     ReplicaLevels(ReplicaLinks links, LogFeatures features, Keyspace keyspace, NodeLog log) {
@@ -48,13 +48,13 @@ final class ReplicaLevels {
         features.onTooNew(this::disconnectTooOld);
     }
 
-    /** A replica has connected or disconnected. */
+    /** Called when a replica has connected or disconnected. */
     synchronized void recount() {
         features.lowest(Stream.of(links.all()).map(link -> new Reader(link.level(), link.name()))
                 .min(Comparator.comparing(Reader::level)).orElse(Reader.NONE));
     }
 
-    /** Disconnects the replicas to which this node cannot pass on what its own primary has sent. */
+    /** Disconnects the replicas to which this node cannot forward what its own primary has sent. */
     private void disconnectTooOld(FeatureLevel needed) {
         for (ReplicaLink link : links.all()) {
             if (!link.level().includes(needed) && link.drop()) {
@@ -64,41 +64,38 @@ final class ReplicaLevels {
         }
     }
 
-    /** A full sync has failed because the replica does not know this value. */
+    /** Called when a full sync has failed because the replica does not support this value. */
     void failedAt(TooNewValueException value) {
-        obstacle = value;
+        unsupportedValue = value;
         log.warning("Replicas with a feature level below " + value.level().number() + " are refused: they do not know the value of '"
-                + shown(value.key()) + "' in database " + keyspace.numbers().forClients(value.database())
+                + printable(value.key()) + "' in database " + keyspace.numbers().forClients(value.database())
                 + ". Upgrade them, or delete the key");
     }
 
-    /**
-     * Refuses a replica that does not know a value of this node. The code of the error tells also redis-server to try again later,
-     * without a full sync.
-     */
+    /** Refuses a replica that does not support a value of this node. The error code makes Redis retry later, too, without a full sync. */
     void requireKnown(FeatureLevel level) {
-        TooNewValueException value = obstacle;
+        TooNewValueException value = unsupportedValue;
         if (value == null || level.includes(value.level())) {
             return;
         }
-        if (!isStillThere(value)) {
-            obstacle = null;
+        if (!stillExists(value)) {
+            unsupportedValue = null;
             return;
         }
         throw new CommandException(String.format(Locale.ROOT,
                 "NOMASTERLINK This master has values that need feature level %d, such as '%s' in database %d. Upgrade the replica",
-                value.level().number(), shown(value.key()), keyspace.numbers().forClients(value.database())));
+                value.level().number(), printable(value.key()), keyspace.numbers().forClients(value.database())));
     }
 
-    /** Refuses a replica, standby or continuous backup that would neither understand the dictionaries nor have room for the data. */
-    void requireCompression(ReplicaCapabilities terms) {
-        if (keyspace.compression().isOn() && !terms.snapshotOnly() && !terms.level().includes(FeatureLevel.V0_6_0)) {
+    /** Refuses a replica, standby or continuous backup that would neither understand the dictionaries nor have memory for the data. */
+    void requireCompression(ReplicaCapabilities capabilities) {
+        if (keyspace.compression().isOn() && !capabilities.snapshotOnly() && !capabilities.level().includes(FeatureLevel.V0_6_0)) {
             throw new CommandException("NOMASTERLINK This master compresses its values, which only Granary can replicate. "
                     + "Replace the replica, or run CONFIG SET compression no at the master");
         }
     }
 
-    /** A full sync has failed because the form of a value depends on the version of the replica. */
+    /** Called when a full sync has failed because the encoding of a value depends on the version of the replica. */
     void failedAt(UnknownDialectException value, long nowNanos) {
         String reason = "Redis 8 gets no full sync, because it does not tell its version, and " + value.getMessage()
                 + ". Delete the key, or use granary backup and granary restore";
@@ -106,15 +103,15 @@ final class ReplicaLevels {
         log.warning(reason);
     }
 
-    /** Refuses such replicas for a while, with the reason. Only another snapshot can tell whether the element is still there. */
-    void requireDialect(ReplicaCapabilities terms, long nowNanos) {
+    /** Refuses such replicas for a while, with the reason. Only another snapshot can show whether the element still exists. */
+    void requireDialect(ReplicaCapabilities capabilities, long nowNanos) {
         Refusal refusal = ofUnknownDialects;
-        if (refusal != null && terms.dialect() == null && nowNanos - refusal.sinceNanos < REFUSAL_NANOS) {
+        if (refusal != null && capabilities.dialect() == null && nowNanos - refusal.sinceNanos < REFUSAL_NANOS) {
             throw new CommandException("NOMASTERLINK " + refusal.reason);
         }
     }
 
-    private boolean isStillThere(TooNewValueException value) {
+    private boolean stillExists(TooNewValueException value) {
         int slot = keyspace.numbers().areDistributed(value.database())
                 ? Slot.of(value.key()) : keyspace.numbers().homeSlot(value.database());
         var lock = keyspace.lock(slot);
@@ -132,7 +129,7 @@ final class ReplicaLevels {
         return DataTypes.KINDS.of(ValueType.of(type)).since(Encoding.of(encoding));
     }
 
-    private static String shown(byte[] key) {
+    private static String printable(byte[] key) {
         String text = new String(key, 0, Math.min(key.length, SHOWN_BYTES_MAX), StandardCharsets.ISO_8859_1);
         return text.replaceAll("[^ -~]", "?") + (key.length > SHOWN_BYTES_MAX ? "..." : "");
     }

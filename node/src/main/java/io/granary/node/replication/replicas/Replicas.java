@@ -84,7 +84,7 @@ public final class Replicas {
         acknowledgements = new Acknowledgements(links::replicas, history::offset, requests, this::wake, clock);
         good = new GoodReplicas(links::replicas, settings, condition, clock);
         quorum = new WriteQuorumGate(
-                parts.view(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
+                parts.view(), links::replicas, requests, new AckBatcher(requests, this::ask, clock),
                 history, condition, parts.gate(), good, clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
@@ -307,7 +307,7 @@ public final class Replicas {
         if (condition.replica()) {
             good.expect(false);
         }
-        quorum.look();
+        quorum.update();
     }
 
     /** A replica has become online, or is no longer online. */
@@ -368,7 +368,7 @@ public final class Replicas {
         }
         upkeep.tick();
         awaited.tick(condition.budget());
-        quorum.look();
+        quorum.update();
     }
 
     /** Whether {@link #tick} must not be late, because a replica or a client waits. On the same event loop. */

@@ -13,7 +13,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
-import io.granary.node.replication.ReplicaFigures;
+import io.granary.node.replication.ReplicaMetrics;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.ReplicaFitness.Objection;
@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The problems between this node and its primary or its replicas. */
+/** Reports the problems between this node and its primary or its replicas. */
 public final class ReplicationProblems implements ProblemSource {
 
     private final ReplyGate gate;
@@ -39,7 +39,7 @@ public final class ReplicationProblems implements ProblemSource {
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    /** @param cluster gives null outside a cluster */
+    /** @param cluster supplies null outside a cluster */
     public ReplicationProblems(
             Replication replication, Replicas replicas, ReplyGate gate, Supplier<@Nullable ClusterView> cluster,
             NodeCondition condition, Keyspace keyspace, Configuration configuration) {
@@ -57,13 +57,14 @@ public final class ReplicationProblems implements ProblemSource {
 
     @Override
     public void report(ProblemReport report) {
-        ReplicaFigures own = ReplicaFigures.of(replication);
+        ReplicaMetrics own = ReplicaMetrics.of(replication);
         ClusterView view = cluster.get();
         // a node that has not joined a cluster yet needs no replica
         if (own == null && (view == null || view.size() > 0)) {
             refusedWrites(report, view);
         } else if (own != null && !own.linkUp()) {
-            String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
+            String reason = !own.downReason().isEmpty()
+                    ? ": " + own.downReason() : own.sync() != null ? " yet: a full sync is running" : "";
             report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
                     .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1)
                     .fact("forgotten", own.refusal() == PeerRefusal.LATER_WRITES ? 1 : 0));
@@ -78,9 +79,9 @@ public final class ReplicationProblems implements ProblemSource {
         if (shortfall != null) {
             List<String> silent = shortfall.silent();
             InSyncState inSync = replication.inSync();
-            String otherwise = inSync.latest() != null && inSync.mandate().stored() == null ? "the voters have not stored its in-sync set"
+            String fallback = inSync.latest() != null && inSync.mandate().stored() == null ? "the voters have not stored its in-sync set"
                     : "no replica in another availability zone can confirm them";
-            String reason = silent.isEmpty() ? otherwise
+            String reason = silent.isEmpty() ? fallback
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
             boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
@@ -98,7 +99,7 @@ public final class ReplicationProblems implements ProblemSource {
         }
     }
 
-    /** A shard without any replica is as its operator has planned it. */
+    /** A shard without any replica is assumed to be intentional. */
     private static void oneCopy(ProblemReport report, ClusterView view) {
         if (view.ownedBy(view.myself()).isEmpty()) {
             return;
@@ -124,7 +125,7 @@ public final class ReplicationProblems implements ProblemSource {
     private void slow(ProblemReport report, String replica, long waitingBytes) {
         boolean online = replicas.links().stream().anyMatch(link -> link.isOnline() && link.name().equals(replica));
         report.add(Problem.of(ProblemCode.REPLICA_SLOW, online ? Effect.NONE : Effect.AT_RISK,
-                        "sends all data to " + replica + " again and again, because clients write faster than this replica receives")
+                        "repeats the full sync of " + replica + ", because clients write faster than this replica receives")
                 .with(List.of(replica)).fact("waiting-bytes", waitingBytes).fact("backlog-bytes", backlogBytes.value()));
     }
 

@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The part of the log that waits in memory for one replica. The backlog is kept in any case, so it never goes to disk. */
+/** The part of the log that is buffered in memory for one replica. The backlog is kept in any case, so it is never spilled to disk. */
 record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slowsWriters, Runnable wake) implements Spool.Source {
 
     @Override
@@ -20,7 +20,9 @@ record UnsentLog(LogReader reader, ReplicaSettings settings, BooleanSupplier slo
         return reader.lost() ? 0 : Math.max(0, reader.behind() - reader.spilledBytes() - settings.backlogBytes());
     }
 
-    /** The bytes go to disk well before the soft limit. If the backlog has raised that limit, they go soon after they have left it. */
+    /**
+     * The bytes are spilled well before the soft limit. If the backlog has raised that limit, they are spilled soon after they leave it.
+     */
     @Override
     public long movableBytesMax() {
         long soft = settings.output().soft();

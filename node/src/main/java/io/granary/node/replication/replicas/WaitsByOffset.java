@@ -10,54 +10,54 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Predicate;
 
 /**
- * Waits for offsets of the log. Waits with equal terms are in the order of their offsets, so an acknowledgement checks the waits that it
- * ends, and one more for each kind of terms. Any thread may use it.
+ * The clients that wait for offsets of the log. Waits with equal conditions are sorted by offset, so an acknowledgement checks only the
+ * waits that it completes, plus one for each distinct condition. Thread-safe.
  */
 final class WaitsByOffset<W> {
 
-    private record Place<W>(W waiting, Object terms, long offset, long number) implements Comparable<Place<W>> {
+    private record Entry<W>(W waiting, Object condition, long offset, long number) implements Comparable<Entry<W>> {
 
         @Override
-        public int compareTo(Place<W> other) {
+        public int compareTo(Entry<W> other) {
             return offset != other.offset ? Long.compare(offset, other.offset) : Long.compare(number, other.number);
         }
     }
 
-    private final Map<W, Place<W>> places = new ConcurrentHashMap<>();
-    private final Map<Object, NavigableSet<Place<W>>> byTerms = new ConcurrentHashMap<>();
+    private final Map<W, Entry<W>> entries = new ConcurrentHashMap<>();
+    private final Map<Object, NavigableSet<Entry<W>>> byCondition = new ConcurrentHashMap<>();
     private long added;
 
-    synchronized void add(W waiting, Object terms, long offset) {
-        Place<W> place = new Place<>(waiting, terms, offset, added++);
-        places.put(waiting, place);
-        byTerms.computeIfAbsent(terms, _ -> new ConcurrentSkipListSet<>()).add(place);
+    synchronized void add(W waiting, Object condition, long offset) {
+        Entry<W> entry = new Entry<>(waiting, condition, offset, added++);
+        entries.put(waiting, entry);
+        byCondition.computeIfAbsent(condition, _ -> new ConcurrentSkipListSet<>()).add(entry);
     }
 
     synchronized void remove(W waiting) {
-        Place<W> place = places.remove(waiting);
-        if (place != null) {
-            byTerms.computeIfPresent(place.terms(), (_, line) -> line.remove(place) && line.isEmpty() ? null : line);
+        Entry<W> entry = entries.remove(waiting);
+        if (entry != null) {
+            byCondition.computeIfPresent(entry.condition(), (_, queue) -> queue.remove(entry) && queue.isEmpty() ? null : queue);
         }
     }
 
-    /** The waits that are over, in the order in which they began. No lock is held while {@code isReached} runs. */
+    /** The completed waits, in the order in which they began. No lock is held while {@code isReached} runs. */
     List<W> reached(Predicate<W> isReached) {
-        if (byTerms.isEmpty()) {
+        if (byCondition.isEmpty()) {
             return List.of();
         }
-        List<Place<W>> reached = new ArrayList<>();
-        byTerms.values().forEach(line -> line.stream().takeWhile(place -> isReached.test(place.waiting())).forEach(reached::add));
+        List<Entry<W>> reached = new ArrayList<>();
+        byCondition.values().forEach(queue -> queue.stream().takeWhile(entry -> isReached.test(entry.waiting())).forEach(reached::add));
         return inOrder(reached);
     }
 
     /** All waits, in the order in which they began. */
     List<W> all() {
-        return inOrder(new ArrayList<>(places.values()));
+        return inOrder(new ArrayList<>(entries.values()));
     }
 
-    private List<W> inOrder(List<Place<W>> some) {
+    private List<W> inOrder(List<Entry<W>> some) {
         // The AOT cache contains this lambda, but not those of Comparator.
-        Comparator<Place<W>> byAge = (one, other) -> Long.compare(one.number(), other.number());
-        return some.stream().sorted(byAge).map(Place::waiting).toList();
+        Comparator<Entry<W>> byAge = (one, other) -> Long.compare(one.number(), other.number());
+        return some.stream().sorted(byAge).map(Entry::waiting).toList();
     }
 }

@@ -34,34 +34,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the reply gate the offset up to which enough replicas have the log ({@link StoredQuorum}), while this node is a primary with
- * {@code cluster-write-quorum}. If the replicas make no progress, writes are refused.
+ * Passes the commit offset, up to which enough replicas have the log ({@link StoredQuorum}), to the reply gate while this node is a primary
+ * with {@code cluster-write-quorum}. If the replicas make no progress, writes are rejected.
  *
- * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica says in its acknowledgements
- * whether this applies to it, so no reply waits for a sync that the replica does not make.
+ * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica states in its acknowledgements
+ * whether this applies to it, so no reply waits for an fsync that the replica does not do.
  */
 public final class WriteQuorumGate implements QuorumContext {
 
-    /** An idle replica acknowledges its offset once a second. So this node waits at least this long before it refuses writes. */
-    private static final long PATIENCE_MS_LEAST = 2500;
+    /** An idle replica acknowledges its offset once per second, so this node waits at least this long before it rejects writes. */
+    private static final long MIN_TIMEOUT_MS = 2500;
 
-    /** A replica that is silent for so long has missed an acknowledgement. */
+    /** A replica that is silent for this long has missed an acknowledgement. */
     private static final long SILENT_SECONDS = 2;
     private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
      * Why writes are not confirmed, or the next one would not be.
      *
-     * @param silent the addresses of the counted replicas that do not confirm
+     * @param silent the addresses of the in-sync replicas that do not acknowledge
      * @param unconfirmed whether the log has entries that too few replicas have
-     * @param refusing whether writes are refused at once
+     * @param refusing whether writes are rejected at once
      */
     public record Shortfall(List<String> silent, boolean unconfirmed, boolean refusing) {}
 
     private final Supplier<@Nullable ClusterView> view;
     private final Supplier<ReplicaLink[]> replicas;
     private final StreamRequests stream;
-    private final QuorumQuestions questions;
+    private final AckBatcher ackBatcher;
     private final ReplicationLog history;
     private final NodeCondition condition;
     private final Supplier<ReplyGate> gate;
@@ -69,7 +69,7 @@ public final class WriteQuorumGate implements QuorumContext {
     private final Clock clock;
     private final NodeLog log;
     private final Configuration configuration;
-    private final LongSetting patienceMs;
+    private final LongSetting nodeTimeoutMs;
     private final TextSetting zone;
     private final AtomicBoolean waitsForDisk = new AtomicBoolean();
     private Supplier<InSyncState> inSync = () -> InSyncState.NONE;
@@ -81,14 +81,14 @@ public final class WriteQuorumGate implements QuorumContext {
     /** Whether the directives say that each write is synced before it is confirmed. */
     private volatile boolean configuredToSync;
 
-    /** The same, but after an interruption only when the nodes file has lost its mark: the append-only file may have begun anew. */
+    /** The same, but after an interruption only once the nodes file has lost its mark: the append-only file may have been restarted. */
     private volatile boolean syncsEachWrite;
 
     /** Guards the fields that follow. */
     private final Object lock = new Object();
     private StoredQuorum quorum = new StoredQuorum(this, null);
 
-    /** Whether the gate was not told the last offset, because the nodes file still says that each write is synced. */
+    /** Whether the last commit offset was withheld from the gate, because the nodes file still says that each write is synced. */
     private boolean withheld;
     private final ReplicaConfirmations confirmations;
     /** The last primary that this process has followed; null if it has followed none. */
@@ -97,7 +97,7 @@ public final class WriteQuorumGate implements QuorumContext {
     /** Since when replies have waited for the same part of the log; 0 if no reply waits. */
     private long stuckSinceNanos;
     private boolean stuck;
-    /** The value of {@code cluster-write-quorum}. The setting itself shows a value for a moment that CONFIG SET then refuses. */
+    /** The value of {@code cluster-write-quorum}. The setting itself briefly shows a value that CONFIG SET then rejects. */
     private volatile String mode = "no";
     private volatile boolean active;
     /** Also false while no replica counts. */
@@ -107,13 +107,13 @@ public final class WriteQuorumGate implements QuorumContext {
 
     /** @param view null outside of a cluster */
     WriteQuorumGate(
-            Supplier<@Nullable ClusterView> view, Supplier<ReplicaLink[]> replicas, StreamRequests stream, QuorumQuestions questions,
+            Supplier<@Nullable ClusterView> view, Supplier<ReplicaLink[]> replicas, StreamRequests stream, AckBatcher ackBatcher,
             ReplicationLog history, NodeCondition condition, Supplier<ReplyGate> gate, GoodReplicas good,
             Clock clock, NodeLog log, Configuration configuration) {
         this.view = view;
         this.replicas = replicas;
         this.stream = stream;
-        this.questions = questions;
+        this.ackBatcher = ackBatcher;
         this.history = history;
         this.condition = condition;
         this.gate = gate;
@@ -121,14 +121,14 @@ public final class WriteQuorumGate implements QuorumContext {
         this.clock = clock;
         this.log = log;
         this.configuration = configuration;
-        patienceMs = configuration.number("cluster-node-timeout");
+        nodeTimeoutMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
         // a primary may get no lease until its first record is stored, and that may need an exclusion
-        confirmations = new ReplicaConfirmations(patienceMs, configuration.flag("cluster-replica-exclusion"),
+        confirmations = new ReplicaConfirmations(nodeTimeoutMs, configuration.flag("cluster-replica-exclusion"),
                 () -> gate.get().requestLease() || inSync.get().mandate().stored() == null, clock);
         ChangeListener changed = () -> {
             configure();
-            look();
+            update();
         };
         configuration.choice("cluster-write-quorum").onChange(changed);
         configuration.flag("cluster-linearizable-reads").onChange(changed);
@@ -140,7 +140,7 @@ public final class WriteQuorumGate implements QuorumContext {
     }
 
     /**
-     * To be called before the node starts.
+     * Called before the node starts.
      *
      * @param synced the end of the log in the append-only file on disk
      * @param makeDurable see {@link #makeDurable}
@@ -152,9 +152,9 @@ public final class WriteQuorumGate implements QuorumContext {
         durable = makeDurable;
     }
 
-    /** Sets the receiver of the inputs for the gossip machine. It must not wait. */
-    public void onInput(Consumer<Input> told) {
-        machine = told;
+    /** Sets the receiver of the inputs for the gossip state machine. It must not block. */
+    public void onInput(Consumer<Input> receiver) {
+        machine = receiver;
     }
 
     /** See {@link ReplicationStatus.Log#syncedOffset}. */
@@ -176,7 +176,7 @@ public final class WriteQuorumGate implements QuorumContext {
         condition.promises(on, configuration.flag("cluster-linearizable-reads").value());
     }
 
-    /** Whether replies to writes wait for the replicas that count. */
+    /** Whether replies to writes wait for the in-sync replicas. */
     public boolean isActive() {
         return active;
     }
@@ -186,12 +186,12 @@ public final class WriteQuorumGate implements QuorumContext {
         return delaysReplies;
     }
 
-    /** The number of replicas that count; 0 if this node has no write quorum. */
+    /** The number of in-sync replicas; 0 if this node has no write quorum. */
     public int counted() {
         return counted;
     }
 
-    /** As of the last {@link #look}; null if enough replicas confirm writes. */
+    /** As of the last {@link #update}; null if enough replicas confirm writes. */
     public @Nullable Shortfall shortfall() {
         return shortfall;
     }
@@ -210,7 +210,7 @@ public final class WriteQuorumGate implements QuorumContext {
                 stuck, lacksQuorum());
     }
 
-    /** Whether replies have waited for a replica since the last {@link #look}, or the next one would. */
+    /** Whether replies have waited for a replica since the last {@link #update}, or the next one would. */
     boolean isStuck() {
         synchronized (lock) {
             return active && (stuck || shortfall != null);
@@ -218,8 +218,8 @@ public final class WriteQuorumGate implements QuorumContext {
     }
 
     /**
-     * Whether replies to writes up to an offset wait for the quorum, and a connected replica has yet to sync these writes. A stored set
-     * outlasts this primary, so it has to confirm them in any case.
+     * Whether replies to writes up to an offset wait for the quorum, and a connected replica has yet to fsync these writes. A stored set
+     * outlasts this primary, so it must confirm them in any case.
      */
     public boolean awaitsDisks(long offset) {
         synchronized (lock) {
@@ -229,8 +229,8 @@ public final class WriteQuorumGate implements QuorumContext {
         }
     }
 
-    /** Updates the replicas that count. Called regularly, and when the role of this node changes. */
-    public void look() {
+    /** Updates the in-sync set. Called periodically, and when the role of this node changes. */
+    public void update() {
         synchronized (lock) {
             syncsEachWrite = configuredToSync && (syncsEachWrite || !inSync.get().marked());
             ClusterView now = view.get();
@@ -239,7 +239,7 @@ public final class WriteQuorumGate implements QuorumContext {
                 boolean follows = now != null && !leads;
                 predecessor = follows ? now.myself().primary() : null;
                 end();
-                // replies of a new primary wait until it knows which replicas count
+                // the replies of a new primary wait until it knows its in-sync set
                 hold(follows && !mode.equals("no"));
                 return;
             }
@@ -248,7 +248,7 @@ public final class WriteQuorumGate implements QuorumContext {
                 stuck = false;
                 holding = false;
                 active = true;
-                gate.get().onWaitingForReplicas(questions::waiting);
+                gate.get().onWaitingForReplicas(ackBatcher::waiting);
             }
             InSyncState state = inSync.get();
             updateConfirmations(now, state);
@@ -258,9 +258,9 @@ public final class WriteQuorumGate implements QuorumContext {
             }
             counted = quorum.counted();
             confirmations.takeExcluded(quorum::awaits).forEach(replica -> log.warning(
-                    "Going on without the silent replica " + replica + " until it is in sync again"));
-            questions.waiting();
-            complain();
+                    "Continuing without the unresponsive replica " + replica + " until it is in sync again"));
+            ackBatcher.waiting();
+            checkProgress();
             shortfall = shortfall(now);
         }
     }
@@ -276,8 +276,8 @@ public final class WriteQuorumGate implements QuorumContext {
         for (NodeId replica : others) {
             ReplicaLink link = link(replica);
             long offset = link == null ? 0 : link.safeOffset();
-            boolean owes = serves && (link == null || offset < end || link.lagSeconds() >= SILENT_SECONDS);
-            confirmations.update(replica, link != null, offset, owes, state.unreachable().get(replica));
+            boolean outstanding = serves && (link == null || offset < end || link.lagSeconds() >= SILENT_SECONDS);
+            confirmations.update(replica, link != null, offset, outstanding, state.unreachable().get(replica));
         }
     }
 
@@ -296,21 +296,21 @@ public final class WriteQuorumGate implements QuorumContext {
             confirmations.clear();
             counted = 0;
             shortfall = null;
-            lacks(false);
+            setLacksQuorum(false);
         }
     }
 
-    /** A replica has connected or disconnected. */
+    /** Called when a replica has connected or disconnected. */
     void changed() {
         if (active) {
             synchronized (lock) {
                 quorum.connected();
             }
-            look();
+            update();
         }
     }
 
-    /** A replica has acknowledged an offset. */
+    /** Called when a replica has acknowledged an offset. */
     void acknowledged() {
         if (active) {
             synchronized (lock) {
@@ -321,18 +321,18 @@ public final class WriteQuorumGate implements QuorumContext {
         }
     }
 
-    /** Refuses writes if the replicas for which they would wait cannot be reached. */
-    private void complain() {
-        long patienceNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(PATIENCE_MS_LEAST, patienceMs.value()));
+    /** Rejects writes if the commit offset has not advanced within the timeout. */
+    private void checkProgress() {
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_TIMEOUT_MS, nodeTimeoutMs.value()));
         // without a log, replies wait for its first byte
         if (quorum.commitOffset() >= Math.max(1, stream.offset())) {
             stuck = false;
-            lacks(false);
+            setLacksQuorum(false);
         } else if (!stuck) {
             stuck = true;
             stuckSinceNanos = clock.nanos();
-        } else if (clock.nanos() - stuckSinceNanos >= patienceNanos) {
-            lacks(true);
+        } else if (clock.nanos() - stuckSinceNanos >= timeoutNanos) {
+            setLacksQuorum(true);
         }
     }
 
@@ -340,7 +340,7 @@ public final class WriteQuorumGate implements QuorumContext {
         return condition.restrictions().isActive(Restriction.NO_QUORUM);
     }
 
-    private void lacks(boolean on) {
+    private void setLacksQuorum(boolean on) {
         if (lacksQuorum() != on) {
             gate.get().lacksReplicas(on);
             condition.restrictions().set(Restriction.NO_QUORUM, on);
@@ -351,7 +351,7 @@ public final class WriteQuorumGate implements QuorumContext {
         }
     }
 
-    // ---- what the quorum asks
+    // ---- QuorumContext ----
 
     @Override
     public Set<NodeId> followers() {
@@ -394,7 +394,7 @@ public final class WriteQuorumGate implements QuorumContext {
 
     @Override
     public boolean isUnresponsive(NodeId replica) {
-        return confirmations.isSilent(replica);
+        return confirmations.isUnresponsive(replica);
     }
 
     @Override
@@ -419,7 +419,7 @@ public final class WriteQuorumGate implements QuorumContext {
 
     @Override
     public boolean makeDurable(long offset) {
-        // in this order: a sync that the test misses must find the flag
+        // in this order: an fsync that the test misses must see the flag
         waitsForDisk.set(syncsEachWrite);
         return !syncsEachWrite || durable.test(offset);
     }
@@ -434,8 +434,8 @@ public final class WriteQuorumGate implements QuorumContext {
         stuck = false;
         delaysReplies = offset != Long.MAX_VALUE;
         withheld = active && delaysReplies && !syncsEachWrite && inSync.get().marked();
-        // in this order: the replicas work on the next question while the replies are sent
-        questions.reached(offset);
+        // in this order: the replicas work on the next request while the replies are sent
+        ackBatcher.onCommit(offset);
         gate.get().atReplicas(withheld ? 0 : offset);
     }
 }

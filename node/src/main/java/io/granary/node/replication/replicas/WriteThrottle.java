@@ -9,25 +9,22 @@ import io.granary.node.system.Timer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Slows the writers of a primary down while an advancing replica is too far behind: {@code repl-throttle-lag}.
+ * Applies backpressure to the writers of a primary while a replica advances but lags too far: {@code repl-throttle-lag}.
  *
- * <h2>When</h2>
- * A replica is too far behind if it needs more than that time for the rest of the log at its measured speed, and if its socket does not
- * take this rest. So the bytes on a long line do not count. A replica that has not advanced since it fell behind has no speed, and slows no
- * client. Neither does one that is not meant to take over ({@link ReplicaFitness}).
+ * <p>WHEN. A replica lags too far if it needs more than that time for the rest of the log at its measured throughput, and if its socket
+ * does not accept this rest. The bytes in flight on a high-latency network therefore do not count. A replica that has not advanced since it
+ * fell behind has no throughput, and throttles no client. Neither does one that is not meant to take over ({@link ReplicaFitness}).
  *
- * <h2>How</h2>
- * The log may then grow a little more slowly than the replica applies it. If it grows faster, all writes wait for some milliseconds. So a
- * replica that is gigabytes behind after a full sync catches up without stopping the clients. The rate has a floor, because a sick
- * replica must not take its shard down.
+ * <p>HOW. The log may then grow a little more slowly than the replica applies it. If it grows faster, all writes wait for some
+ * milliseconds. A replica that is gigabytes behind after a full sync thus catches up without stopping the clients. The rate has a floor,
+ * because an unhealthy replica must not take its shard down.
  *
- * <h2>For the disk</h2>
- * If memory is low, and a spool does not bring its bytes to disk fast enough, these bytes may grow only at the rate of the floor. A disk
- * that is faster than the floor then catches up.
+ * <p>SPILLING. If memory is low, and a spool does not write its bytes to disk fast enough, these bytes may grow only at the floor rate. A
+ * disk that is faster than the floor then catches up.
  */
 final class WriteThrottle {
 
-    /** No writer waits for a replica whose socket has taken all but so many bytes. */
+    /** No writer waits for a replica whose socket has accepted all but this many bytes. */
     static final long WAITING_BYTES_MIN = 1 << 20;
 
     private static final double SHARE_OF_SPEED = 0.75;
@@ -59,7 +56,7 @@ final class WriteThrottle {
         ofSpools = new Account(0, openedNanos);
     }
 
-    /** What the writers have used of the rate of one replica, or of the spools. Changed under the monitor of the throttle. */
+    /** The rate limiter of one replica, or of the spools. Changed under the monitor of the throttle. */
     static final class Account {
 
         private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -76,7 +73,7 @@ final class WriteThrottle {
             waitedNanos = nowNanos - RECENT_NANOS;
         }
 
-        /** Sets whether no writer waits for this replica. From any thread. */
+        /** Sets whether writers are never throttled for this replica. Thread-safe. */
         void exempt(boolean on) {
             exempt = on;
         }
@@ -90,7 +87,7 @@ final class WriteThrottle {
         }
     }
 
-    /** The log has grown. Any thread may call this that holds no lock. */
+    /** Called when the log has grown. Any thread that holds no lock may call this. */
     void check(ReplicaLink link) {
         double speed = link.bytesPerNano();
         if (speed == 0 || !link.maySlowWriters() || condition.replica() || isThrottling()) {
@@ -103,7 +100,7 @@ final class WriteThrottle {
         }
     }
 
-    /** A crowded spool has grown. Any thread may call this, also with the locks of slots. */
+    /** Called when a spool has grown under memory pressure. Any thread may call this, even with the locks of slots. */
     synchronized void spoolGrew(long bytes) {
         if (!condition.replica()) {
             charge(ofSpools, ofSpools.offset + bytes, FLOOR_BYTES_PER_NANO, Long.MAX_VALUE);

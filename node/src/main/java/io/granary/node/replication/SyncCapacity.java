@@ -16,15 +16,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Whether a replica has the memory or the disk for a full sync. It reports a lack before a sync needs the room. */
-public final class SyncRoom implements ProblemSource {
+/** Checks whether a replica has enough free memory or disk space for a full sync, and reports a shortage before a sync needs it. */
+public final class SyncCapacity implements ProblemSource {
 
     public static final long PERIOD_MS = 1000;
 
-    /** Loaded data take up to this part more than they count, because their pages are not full. */
-    private static final int GAP_PARTS = 16;
-    /** The replica of a full cache may be above its {@code maxmemory} by this part. */
-    private static final int EXCESS_PARTS = 8;
+    /** Loaded data takes up to 1 / {@value} more memory than it counts, because of fragmentation. */
+    private static final int FRAGMENTATION_DIVISOR = 16;
+    /** The replica of a full cache may exceed its {@code maxmemory} by 1 / {@value}. */
+    private static final int EXCESS_DIVISOR = 8;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Keyspace keyspace;
@@ -32,13 +32,13 @@ public final class SyncRoom implements ProblemSource {
     private final Loading loading;
     private final PrimarySettings settings;
     private final NodeThreads threads;
-    private volatile boolean asksDisk;
+    private volatile boolean checkingDisk;
     /** Why the next full sync would fail; empty if it would not. */
-    private volatile String lack = "";
+    private volatile String shortage = "";
     private volatile boolean syncing;
     private volatile boolean loadWaits;
 
-    SyncRoom(Keyspace keyspace, NodeCondition condition, Loading loading, PrimarySettings settings, NodeThreads threads) {
+    SyncCapacity(Keyspace keyspace, NodeCondition condition, Loading loading, PrimarySettings settings, NodeThreads threads) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.loading = loading;
@@ -52,25 +52,25 @@ public final class SyncRoom implements ProblemSource {
         syncing = on;
     }
 
-    /** Whether data of this size fit beside the present ones. */
-    boolean fitsBeside(long bytes) {
-        return condition.budget().roomBytes() >= bytes + bytes / GAP_PARTS;
+    /** Whether data of this size fits in addition to the current data. */
+    boolean fitsInAddition(long bytes) {
+        return condition.budget().roomBytes() >= bytes + bytes / FRAGMENTATION_DIVISOR;
     }
 
-    /** Fails unless data of this size fit in the place of the present ones. */
-    void requireInstead(long bytes) throws IOException {
+    /** Fails unless data of this size fits once the current data is deleted. */
+    void requireFitsAlone(long bytes) throws IOException {
         if (bytes > keyspace.memory().size() || bytes > Math.max(keyspace.usedMemory(), condition.budget().sizing().capacityBytes())) {
             throw new IOException("the data take about " + HumanBytes.of(bytes) + ", and do not fit into the memory of this node");
         }
     }
 
-    boolean isUsedUp() {
+    boolean isExhausted() {
         return !condition.budget().tryReclaim(0);
     }
 
-    /** Waits while even the reserve is nearly gone. Returns false if it has to stop. */
+    /** Waits while even the memory reserve is nearly exhausted. Returns false if it has to stop. */
     boolean await(BooleanSupplier stop) {
-        while (!stop.getAsBoolean() && isUsedUp() && condition.budget().pressure().reaches(MemoryPressure.FULL)) {
+        while (!stop.getAsBoolean() && isExhausted() && condition.budget().pressure().reaches(MemoryPressure.FULL)) {
             loadWaits = true;
             LockSupport.parkNanos(POLL_NANOS);
         }
@@ -80,46 +80,46 @@ public final class SyncRoom implements ProblemSource {
 
     // ---- between syncs ----
 
-    /** Whether this replica could not serve its data as a primary: it still has to load them, or would evict keys or refuse writes. */
+    /** Whether this replica could not serve its data as a primary: it is still loading, or would evict keys or reject writes. */
     public boolean isUnfit() {
         long limit = settings.maxMemory();
-        return condition.replica() && (syncing ? condition.loading() : limit > 0 && keyspace.usedMemory() - limit > limit / EXCESS_PARTS);
+        return condition.replica() && (syncing ? condition.loading() : limit > 0 && keyspace.usedMemory() - limit > limit / EXCESS_DIVISOR);
     }
 
-    /** How large the data may become when they expand; 0 unless they are compressed. */
+    /** The maximum size of the data after decompression; 0 unless it is compressed. */
     long expansionLimit() {
         long limit = settings.maxMemory() == 0 ? Long.MAX_VALUE : settings.maxMemory();
         return keyspace.compression().isOn() ? Math.max(1, Math.min(limit, condition.budget().sizing().dataBytesMax())) : 0;
     }
 
-    /** Checks whether a full sync of data like the present ones would succeed. Never waits for the disk. */
+    /** Checks whether a full sync of the current amount of data would succeed. Never waits for the disk. */
     public void tick() {
-        if (syncing || asksDisk) {
+        if (syncing || checkingDisk) {
             return;
         }
         long bytes = condition.replica() && condition.budget().isLimited() ? keyspace.usedMemory() : 0;
-        if (bytes == 0 || fitsBeside(bytes)) {
-            lack = "";
+        if (bytes == 0 || fitsInAddition(bytes)) {
+            shortage = "";
         } else if (settings.loadsHow(false, false) == SnapshotIntake.Way.BESIDE) {
-            lack = "repl-diskless-load swapdb allows no file";
+            shortage = "repl-diskless-load swapdb allows no file";
         } else {
-            asksDisk = true;
+            checkingDisk = true;
             threads.startVirtual("sync-room", () -> {
-                lack = loading.receive().lackOfRoom();
-                asksDisk = false;
+                shortage = loading.receive().lackOfRoom();
+                checkingDisk = false;
             });
         }
     }
 
     @Override
     public void report(ProblemReport report) {
-        String reason = lack;
+        String reason = shortage;
         if (loadWaits) {
             report.ifLasting().add(Problem.of(ProblemCode.SYNC_NO_ROOM, Effect.AT_RISK,
-                    "cannot finish the load of its data, because " + condition.budget().report().shortage()));
+                    "cannot finish loading its data, because " + condition.budget().report().shortage()));
         } else if (!reason.isEmpty()) {
             report.ifLasting().add(Problem.of(ProblemCode.SYNC_NO_ROOM, Effect.AT_RISK,
-                    "has no room for a full sync: a second copy of its data does not fit into its memory, and " + reason));
+                    "has too little space for a full sync: a second copy of its data does not fit into its memory, and " + reason));
         }
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** How often a primary asks its replicas for acknowledgements while replies wait for them. */
-class QuorumQuestionsTest {
+class AckBatcherTest {
 
     private static final String ID = "1".repeat(40);
     private static final byte[] WRITE = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -22,7 +22,7 @@ class QuorumQuestionsTest {
     private final StreamRequests requests = new StreamRequests(log, () -> { });
     private long nanos;
     private int asked;
-    private final QuorumQuestions questions = new QuorumQuestions(requests, this::ask, new Clock() {
+    private final AckBatcher ackBatcher = new AckBatcher(requests, this::ask, new Clock() {
         @Override
         public long unixMs() {
             return 0;
@@ -41,7 +41,7 @@ class QuorumQuestionsTest {
 
     private void write() {
         log.append(WRITE);
-        questions.waiting();
+        ackBatcher.waiting();
     }
 
     @BeforeEach
@@ -61,11 +61,11 @@ class QuorumQuestionsTest {
         write();
         write();
         assertThat(asked).isEqualTo(1);
-        questions.reached(first - 1);
+        ackBatcher.onCommit(first - 1);
         assertThat(asked).isEqualTo(1);
-        questions.reached(first);
+        ackBatcher.onCommit(first);
         assertThat(asked).isEqualTo(2);
-        questions.reached(requests.askedOffset());
+        ackBatcher.onCommit(requests.askedOffset());
         assertThat(asked).as("nothing was written since").isEqualTo(2);
         write();
         assertThat(asked).isEqualTo(3);
@@ -78,7 +78,7 @@ class QuorumQuestionsTest {
         long first = requests.askedOffset();
         write();
         requests.tell(WRITE);
-        questions.reached(first);
+        ackBatcher.onCommit(first);
         assertThat(asked).isEqualTo(2);
     }
 

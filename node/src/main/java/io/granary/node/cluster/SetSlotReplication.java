@@ -7,21 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The requests CLUSTER SETSLOT that a primary puts into its replication stream, in the same form as Valkey since 8. A replica that took
- * over without them would not redirect clients to the moved keys. No snapshot has the open slots, so they are repeated for each sync.
+ * Replicates CLUSTER SETSLOT through the replication stream, in the same form as Valkey 8 and later. A replica that took over without these
+ * requests would not redirect clients to the migrated keys. Snapshots do not contain the open slots, so they are repeated for each sync.
  *
- * <p>A replica of Redis answers such a request with an error. It counts this as a serious fault, and may be configured to stop because
- * of it. So if there is a replica of Redis and no write quorum, no replica is told. Then a failover forgets the open slots, as in Redis.
+ * <p>A Redis replica fails such a request. It treats that as a serious error, and may be configured to stop. If there is a Redis replica
+ * and no write quorum, the requests are therefore not replicated at all, and a failover loses the open slots, as in Redis.
  */
-final class SlotNews {
+final class SetSlotReplication {
 
     /** @param node empty for STABLE */
-    record Change(int slot, String verb, String node) {
+    record Change(int slot, String subcommand, String node) {
 
         private byte[] request() {
             return node.isEmpty()
-                    ? RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), verb)
-                    : RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), verb, node);
+                    ? RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), subcommand)
+                    : RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), subcommand, node);
         }
     }
 
@@ -29,10 +29,10 @@ final class SlotNews {
     private final StraySlots strays;
     /** The changes that the view may not show yet. */
     private final List<Change> running = new ArrayList<>();
-    /** Whether a planned failover has kept the open slots out of the stream. */
-    private boolean owed;
+    /** Whether a manual failover has kept the open slots out of the stream. */
+    private boolean pending;
 
-    SlotNews(ClusterServices services, StraySlots strays) {
+    SetSlotReplication(ClusterServices services, StraySlots strays) {
         this.services = services;
         this.strays = strays;
     }
@@ -43,12 +43,12 @@ final class SlotNews {
         return services.replicas().understandSlots() || (services.replicas().areAbsent() && !view.replicasOf(view.myself().id()).isEmpty());
     }
 
-    /** Tells a change before it is made. Returns false while a replica takes over. Otherwise {@link #end} must follow. */
+    /** Replicates a change before it is made. Returns false while a replica takes over. Otherwise {@link #end} must follow. */
     synchronized boolean begin(Change change) {
-        return (!hasReaders() || tell(change)) && running.add(change);
+        return (!hasReaders() || replicate(change)) && running.add(change);
     }
 
-    /** @param made false if the change was refused, which the replicas have made nevertheless */
+    /** @param made false if the change was refused, although the replicas have applied it */
     synchronized void end(Change change, boolean made) {
         running.remove(change);
         if (!made) {
@@ -56,7 +56,7 @@ final class SlotNews {
         }
     }
 
-    /** Tells all open slots. Any locks of slots may be held. */
+    /** Replicates all open slots. Any locks of slots may be held. */
     synchronized void repeat() {
         ClusterView view = services.view();
         List<Change> all = new ArrayList<>();
@@ -65,21 +65,21 @@ final class SlotNews {
         strays.current().forEach(slot -> {
             NodeView owner = view.owner(slot);
             if (owner != null) {
-                // a replica notes stray keys when it closes their slot
+                // a replica records stray keys when it closes their slot
                 all.addAll(List.of(new Change(slot, "IMPORTING", owner.id().hex()), new Change(slot, "STABLE", "")));
             }
         });
         all.addAll(running);
-        owed = hasReaders() && !all.stream().allMatch(this::tell) && view.myself().isPrimary();
+        pending = hasReaders() && !all.stream().allMatch(this::replicate) && view.myself().isPrimary();
     }
 
     synchronized void tick() {
-        if (owed) {
+        if (pending) {
             repeat();
         }
     }
 
-    private boolean tell(Change change) {
+    private boolean replicate(Change change) {
         return services.replicas().tell(change.request(), change.slot());
     }
 }

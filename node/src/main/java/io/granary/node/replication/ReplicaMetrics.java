@@ -5,17 +5,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a replica in INFO: the link to its primary, and the current full sync.
+ * The metrics of a replica in INFO: the link to its primary, and the current full sync.
  *
  * @param linkUp whether the primary's stream is being applied
- * @param silentSeconds how long the primary has been silent; -1 while the link is down
+ * @param silentSeconds the time since the last data from the primary; -1 while the link is down
  * @param offset the applied offset of the primary's stream
  * @param sync null if no full sync is running
  * @param downSeconds how long the link has been down; -1 if it has never been up
- * @param downReason why the last link has ended, on one line; empty if there was none
- * @param refusal the same as a value
+ * @param downReason why the last link was closed, on one line; empty if there was none
+ * @param refusal the same reason as a value
  */
-public record ReplicaFigures(
+public record ReplicaMetrics(
         String primaryHost, int primaryPort, boolean linkUp, long silentSeconds, long offset, @Nullable Sync sync, long downSeconds,
         String downReason, PeerRefusal refusal, long priority, boolean readOnly, boolean announced) {
 
@@ -30,8 +30,8 @@ public record ReplicaFigures(
         }
     }
 
-    /** The current figures; null on a primary. */
-    public static @Nullable ReplicaFigures of(Replication replication) {
+    /** The current metrics; null on a primary. */
+    public static @Nullable ReplicaMetrics of(Replication replication) {
         ReplicationState state = replication.state();
         ReplicationClient client = replication.following();
         if (!state.isReplica() || client == null) {
@@ -41,7 +41,7 @@ public record ReplicaFigures(
         long downMs = replication.linkDownMs();
         PrimarySettings settings = replication.settings();
         LinkEnd end = client.lastEnd();
-        return new ReplicaFigures(
+        return new ReplicaMetrics(
                 state.host(), state.port(), state.connected(), silentMs < 0 ? -1 : TimeUnit.MILLISECONDS.toSeconds(silentMs),
                 replication.offset(), state.phase() == LinkPhase.SYNC ? Sync.of(client) : null,
                 downMs == Long.MAX_VALUE ? -1 : TimeUnit.MILLISECONDS.toSeconds(downMs),
